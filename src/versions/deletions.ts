@@ -7,31 +7,43 @@ import { newestOwnCounter } from './compare.ts'
 import { hasPassed } from './expiry.ts'
 import type { Missed } from './explain.ts'
 import type { Context, Version } from './version.ts'
-import type { WriteInput } from './write-input.ts'
+import type { IncomingWrite, WriteInput } from './write-input.ts'
 
-/**
- * Turns a put whose expiry has passed into a delete, and drops an offline delete that an earlier
- * commit has stored.
- */
-export function withActualDeletions(input: WriteInput): WriteInput {
-  const { incoming, current, base, prunedDots } = input
-  const { expiry, deletedAt, actor, ownDots } = incoming
-  const isExpired = input.evaluation.deletesExpiredPuts && hasPassed(expiry, input.writeTimestamp)
+/** Turns a put whose expiry has passed into a delete. */
+export function withExpiredPutAsDelete(input: WriteInput): WriteInput {
+  const { incoming, base } = input
+  const { expiry } = incoming
+  const isExpired = hasPassed(expiry, input.writeTimestamp)
   if (isExpired && incoming.keepExpiry !== true) {
     // A writer that repeats the expiry that it read asks for no change of it.
     const isRepeated = typeof base !== 'string' && base.expiry === expiry
     const change = isRepeated ? { keepExpiry: true } : { value: undefined, editTimes: undefined }
     return { ...input, incoming: { ...incoming, ...change, deletedAt: undefined } }
   }
+  return input
+}
+
+/** Drops an offline delete that an earlier commit has stored. */
+export function withoutStoredDelete(input: WriteInput): WriteInput {
+  const { incoming, current, prunedDots } = input
+  const { deletedAt, actor, ownDots } = incoming
   if (deletedAt === undefined) return input
   const isPending = current && newestOwnCounter(current, { actor, ownDots, prunedDots }) < deletedAt
   return isPending ? input : { ...input, incoming: { ...incoming, deletedAt: undefined } }
 }
 
+/**
+ * Whether an offline edit only repeats the expiry that it read. SDKs before 0.8.0 do that, because
+ * they lack `keepExpiry`.
+ */
+export function repeatsExpiry({ expiry, ownDots }: IncomingWrite, base: Version): boolean {
+  return ownDots.length > 0 && expiry !== 0 && expiry === base.expiry
+}
+
 /** Whether a put has become a delete, and would remove a value that its writer has missed. */
-export function expiresUnseenWrite({ incoming, evaluation }: WriteInput, head: Version): boolean {
+export function expiresUnseenWrite({ incoming }: WriteInput, head: Version): boolean {
   const isExpiredPut = incoming.value === undefined && incoming.expiry !== 0
-  return evaluation.sparesUnseenWrites && isExpiredPut && head.value !== undefined
+  return isExpiredPut && head.value !== undefined
 }
 
 /**
@@ -41,7 +53,7 @@ export function expiresUnseenWrite({ incoming, evaluation }: WriteInput, head: V
  */
 export function assumesExpiry(input: WriteInput, base: Version | undefined): boolean {
   const { context, ownDots, deletedAt } = input.incoming
-  if (!input.evaluation.checksAssumedExpiries || ownDots.length === 0) return false
+  if (ownDots.length === 0) return false
   if (typeof context === 'string' || context.isAbsent !== true) return false
   return deletedAt !== undefined || (base?.value !== undefined && !mayHaveExpired(input, base))
 }
@@ -53,7 +65,7 @@ export function assumesExpiry(input: WriteInput, base: Version | undefined): boo
 export function hasStayedEmpty(input: WriteInput, context: Context): boolean {
   const { current, gcPoint } = input
   const since = current === undefined ? 0 : current.emptySince
-  if (since === undefined || !input.evaluation.ignoresEmptyDeletes) return false
+  if (since === undefined) return false
   if (since > gcPoint) return context.timestamp >= since
   // An edit from before the GC point may itself be the value that was collected.
   return (input.incoming.ownDots[0] ?? Infinity) > gcPoint
@@ -61,15 +73,16 @@ export function hasStayedEmpty(input: WriteInput, context: Context): boolean {
 
 /** Whether the base had expired by the time that a reader last could have found it. */
 export function mayHaveExpired(input: WriteInput, base: Version): boolean {
-  const { writeTimestamp, baseSupersededAt, evaluation } = input
-  const until = evaluation.keepsRenewedBases ? (baseSupersededAt ?? Infinity) : Infinity
-  return base.value !== undefined && hasPassed(base.expiry, Math.min(until, writeTimestamp))
+  const { writeTimestamp, baseSupersededAt = Infinity } = input
+  return (
+    base.value !== undefined && hasPassed(base.expiry, Math.min(baseSupersededAt, writeTimestamp))
+  )
 }
 
 /** Whether the head has expired, and the writer has not read it since. */
 export function missesExpiry(input: WriteInput, context: Context): boolean {
   const { current: head } = input
-  if (!respectsDeletions(input) || input.incoming.ifAbsent || head === undefined) return false
+  if (input.policy === 'lww' || input.incoming.ifAbsent || head === undefined) return false
   if (head.value !== undefined || head.expiry === 0) return false
   return context.isAbsent !== true || context.timestamp !== head.timestamp
 }
@@ -84,7 +97,7 @@ export function recreationMissed(
   base: Version | undefined,
 ): number | undefined {
   const { value, recreatedAt = 0 } = input.current!
-  if (!respectsDeletions(input) || value === undefined) return undefined
+  if (input.policy === 'lww' || value === undefined) return undefined
   const sawValue = base ? base.value !== undefined : context.timestamp > 0 && !context.isAbsent
   return sawValue && recreatedAt > context.timestamp ? recreatedAt : undefined
 }
@@ -92,15 +105,16 @@ export function recreationMissed(
 /**
  * Whether a merge must be refused. That includes a put of the unchanged base: its success would
  * tell the writer that the key still has a value, and give it the context of the deletion.
+ * @param isExpiryAssumed see `assumesExpiry`
  */
-export function undoesDeletion(input: WriteInput, { head, base, recreatedAt }: Missed): boolean {
-  if (!respectsDeletions(input) || input.policy === 'abort') return false
+export function undoesDeletion(
+  input: WriteInput,
+  { head, recreatedAt }: Missed,
+  isExpiryAssumed: boolean,
+): boolean {
+  if (input.policy === 'lww' || input.policy === 'abort') return false
   if (recreatedAt !== undefined) return true
   const { value, deletedAt } = input.incoming
-  if (assumesExpiry(input, base)) return (value ?? head.value) !== undefined
+  if (isExpiryAssumed) return (value ?? head.value) !== undefined
   return head.value === undefined && value !== undefined && deletedAt === undefined
-}
-
-function respectsDeletions({ policy, evaluation }: WriteInput): boolean {
-  return policy !== 'lww' && evaluation.respectsDeletions
 }

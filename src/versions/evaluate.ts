@@ -1,18 +1,25 @@
 /**
- * Evaluates a put or delete: detects a conflict with the key's newest version, resolves it
- * according to the policy, and creates the new version. Every replica evaluates the write at apply,
- * so the result must depend only on the input.
+ * Evaluates a put or delete. A client reads a counter at 10, another client sets it to 15, and the
+ * first then writes 11 with the context of its read:
  *
- * A conflicting write needs its merge base, the version that the writer had read. In that case the
- * result is `need-base`, and the caller reads that version from history and calls again. Writes
- * without a conflict therefore never read history.
+ * 1. Compare (compare.ts). The context is older than the key's newest version, the head, so the
+ *    writer has missed a write. Had it missed none, its value would simply follow the head.
+ * 2. Fetch the merge base, the version that the writer had read. The result is `need-base`, and the
+ *    caller reads the 10 from history and calls again. A write without a conflict reads no history.
+ * 3. Resolve (resolve.ts). The policy `auto` merges both changes, which gives 16. Other policies
+ *    pick a winner or reject the write.
+ * 4. Create the new head (new-version.ts), whose clock covers both writes.
  *
- * The rejection messages in this file are stored in abort records and must not change (see
+ * Every replica evaluates the write at apply, so the result must depend only on the input. The
+ * rejection messages in this file are stored in abort records and must not change (see
  * txn/stored-messages.ts).
+ *
+ * Deletions and expiries add exceptions to each step (deletions.ts). This file applies today's
+ * rules. For an older log entry, `writeRulesOf` replaces those that it predates (older-entries.ts).
  */
 import { assert, unreachable } from '../base/assert.ts'
-import { NEVER, type Timestamp } from '../base/ids.ts'
-import { actorProblem, storeActor } from './actor.ts'
+import type { Timestamp } from '../base/ids.ts'
+import { actorProblem } from './actor.ts'
 import {
   compareWithHead,
   compareWithNothing,
@@ -24,43 +31,25 @@ import {
   type Seen,
 } from './compare.ts'
 import { CONTEXT_OF_NOTHING } from './context.ts'
-import {
-  assumesExpiry,
-  expiresUnseenWrite,
-  hasStayedEmpty,
-  mayHaveExpired,
-  missesExpiry,
-  recreationMissed,
-  undoesDeletion,
-  withActualDeletions,
-} from './deletions.ts'
+import { withoutStoredDelete } from './deletions.ts'
 import { explainConflict, explainUnknown, ownDotOf, type Missed } from './explain.ts'
-import { resolveConflict } from './resolve.ts'
 import type { MergeBase } from './merge.ts'
-import { nextStoreDot, storeVersion } from './store-version.ts'
-import type { Value } from './value.ts'
-import { withOptionalFields } from './version-codec.ts'
-import type { IncomingWrite, WriteInput } from './write-input.ts'
-import { fieldOrderOf } from './write-order.ts'
-import {
-  advanceClock,
-  clocksEqual,
-  counterOf,
-  dropThrough,
-  EMPTY_CLOCK,
-  greatestCounter,
-  pruneClock,
-} from './vector-clock.ts'
+import { keptVersion, mergedVersion, newVersion } from './new-version.ts'
+import { writeRulesOf } from './older-entries.ts'
+import { resolveConflict } from './resolve.ts'
+import { nextStoreDot } from './store-version.ts'
+import { clocksEqual, counterOf, EMPTY_CLOCK, greatestCounter } from './vector-clock.ts'
 import type {
   ConflictExplanation,
   ConflictReason,
-  Dot,
   ExplanationDetail,
-  Predecessor,
   UnknownCause,
   VectorClock,
   Version,
 } from './version.ts'
+import type { IncomingWrite, WriteInput } from './write-input.ts'
+
+export { blindVersion } from './new-version.ts'
 
 export type Evaluation =
   /** Call again with the version at this timestamp as `base`. */
@@ -90,7 +79,7 @@ export type Evaluation =
  * Evaluates one put or delete. The order of the checks matters: the first one that applies decides.
  */
 export function evaluateWrite(given: WriteInput): Evaluation {
-  const input = withActualDeletions(given)
+  const input = withoutStoredDelete(writeRulesOf(given.evaluation).withExpiredPutAsDelete(given))
   const { current, incoming } = input
   assert(
     current === undefined || input.writeTimestamp > current.timestamp,
@@ -98,17 +87,8 @@ export function evaluateWrite(given: WriteInput): Evaluation {
       `write timestamp ${input.writeTimestamp} is not above the head's ${current?.timestamp ?? 0}`,
   )
   const { context, ownDots } = incoming
-  if (ownDots.length > 0) {
-    const malformed = ownDotsProblem(incoming)
-    if (malformed !== undefined) return reject('INVALID_ARGUMENT', malformed)
-    if (isDuplicate(current, { actor: incoming.actor, ownDots, prunedDots: input.prunedDots })) {
-      return { kind: 'duplicate', version: current! }
-    }
-    const ahead = ownDots.at(-1)! - input.writeTimestamp
-    if (ahead > input.clockMaxAheadMicros) {
-      return reject('CLOCK_AHEAD', `the edit is dated ${ahead} µs ahead of the store's clock`)
-    }
-  }
+  const early = ownDots.length > 0 ? checkOfflineEdit(input) : undefined
+  if (early !== undefined) return early
   if (incoming.ifAbsent && current?.value !== undefined) {
     const missed: Missed = { head: current, relation: 'EXISTS', base: undefined }
     return conflict(input, missed, 'EXISTS', undefined)
@@ -124,6 +104,7 @@ export function evaluateWrite(given: WriteInput): Evaluation {
   return actOn(input, seen, compare(input, seen))
 }
 
+/** Step 1: what the writer has missed. */
 function compare(input: WriteInput, seen: Seen): Comparison {
   const { context } = seen
   const comparison =
@@ -138,7 +119,8 @@ function compare(input: WriteInput, seen: Seen): Comparison {
   // Under `lww`, it does not matter whether the writer has seen that its value expired.
   const ignoresExpiry = input.policy === 'lww' && input.current?.emptySince !== undefined
   const isEmpty = context.isAbsent === true || context.timestamp === 0 || ignoresExpiry
-  return isEmpty && !isMisplaced && hasStayedEmpty(input, context) ? FOLLOWS : comparison
+  if (!isEmpty || isMisplaced) return comparison
+  return writeRulesOf(input.evaluation).hasStayedEmpty(input, context) ? FOLLOWS : comparison
 }
 
 function actOn(input: WriteInput, seen: Seen, comparison: Comparison): Evaluation {
@@ -156,14 +138,17 @@ function actOn(input: WriteInput, seen: Seen, comparison: Comparison): Evaluatio
 
 /** An expiry changes no clock, so the comparison cannot tell that the writer has missed one. */
 function actOnExpiry(input: WriteInput, seen: Seen): Evaluation | undefined {
-  if (!missesExpiry(input, seen.context)) return undefined
+  const rules = writeRulesOf(input.evaluation)
+  if (!rules.missesExpiry(input, seen.context)) return undefined
   const relation = seen.ownDots.length === 0 ? 'STALE' : 'CONCURRENT'
   return actOnMissed(input, seen, { kind: 'missed', relation, needsAncestor: false })
 }
 
+/** Step 2: fetches the merge base, and checks that it is the version of the context. */
 function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison): Evaluation {
   const { incoming, policy } = input
   const { relation, needsAncestor } = comparison
+  const rules = writeRulesOf(input.evaluation)
   const head = input.current!
   // With `lww` the higher dot wins regardless of the base. All other policies need the base, at
   // least for the explanation.
@@ -179,11 +164,11 @@ function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison
   if (incoming.ifAbsent) return follow(input)
   const known = base === 'gone' ? undefined : base
   // The context that a delete returns is not marked as absent.
-  if (known && known.value === undefined && hasStayedEmpty(input, seen.context))
+  if (known && known.value === undefined && rules.hasStayedEmpty(input, seen.context))
     return follow(input)
-  const wasEmpty = sawNoValue(incoming) && !assumesExpiry(input, known)
+  const wasEmpty = sawNoValue(incoming) && !rules.assumesExpiry(input, known)
   const asSeen = known && wasEmpty ? { ...known, value: undefined } : known
-  const recreatedAt = recreationMissed(input, seen.context, asSeen)
+  const recreatedAt = rules.recreationMissed(input, seen.context, asSeen)
   return applyPolicy(input, seen, { head, relation, base: asSeen, recreatedAt })
 }
 
@@ -201,9 +186,11 @@ function baseOf(input: WriteInput, seen: Seen, head: Version): WriteInput['base'
   return base
 }
 
+/** Steps 3 and 4: resolves the conflict, and creates the version for the outcome. */
 function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation {
   const { incoming, policy, writeTimestamp } = input
   const { head } = missed
+  const rules = writeRulesOf(input.evaluation)
   const ownDot = ownDotOf(incoming)
   // The value of a put after an offline delete is new, so only the delete is merged.
   const recreates = incoming.deletedAt !== undefined
@@ -212,7 +199,7 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     dot: ownDot ?? nextStoreDot(head.clock, writeTimestamp, input.incarnation),
   }
   const base = mergeBaseOf(input, seen, missed)
-  if (undoesDeletion(input, missed)) {
+  if (rules.undoesDeletion(input, missed, rules.assumesExpiry(input, missed.base))) {
     const isBaseGone = base === 'gone' && missed.base === undefined
     return conflict(input, missed, isBaseGone ? 'BASE_GONE' : 'INCOMPATIBLE', undefined)
   }
@@ -223,10 +210,10 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     evaluation: input.evaluation,
     mergesCreations,
     paths: incoming.mergeRules,
-    fieldOrder: fieldOrderOf(input, missed),
+    fieldOrder: rules.fieldOrderOf(input, missed),
   })
   const takesEffect = resolution.kind === 'won' || resolution.kind === 'merged'
-  if (takesEffect && expiresUnseenWrite(input, head)) {
+  if (takesEffect && rules.expiresUnseenWrite(input, head)) {
     return conflict(input, missed, 'INCOMPATIBLE', undefined)
   }
   switch (resolution.kind) {
@@ -257,7 +244,7 @@ function mergeBaseOf(input: WriteInput, seen: Seen, missed: Missed): MergeBase {
   if (seen.actor !== '' && mayHaveLaterDot(head, base?.clock ?? EMPTY_CLOCK, seen)) return 'gone'
   if (seen.context.isAbsent) return undefined
   if (base === undefined) return seen.context.timestamp === 0 ? undefined : 'gone'
-  return mayHaveExpired(input, base) ? 'gone' : base.value
+  return writeRulesOf(input.evaluation).mayHaveExpired(input, base) ? 'gone' : base.value
 }
 
 /** Whether the key has a later event of the writer than `earlier` does, or pruning may hide one. */
@@ -279,127 +266,22 @@ function editOfExpired(input: WriteInput): Evaluation | undefined {
   return conflict(input, { head, relation: 'CONCURRENT', base: undefined }, 'BASE_GONE', undefined)
 }
 
-// ---- new versions -------------------------------------------------------------------------------
-
-/** Applies the write unchanged, as the successor of the head. */
-function follow(input: WriteInput): Evaluation {
-  const ownDot = ownDotOf(input.incoming)
-  return {
-    kind: 'write',
-    outcome: 'APPLIED',
-    version: newVersion(input, ownDot),
-    storeDot: ownDot === undefined,
-    conflict: undefined,
-  }
-}
-
-/**
- * Creates a version with a dot of the store. A blind write (no context, own dots or precondition)
- * needs no other evaluation, because it overwrites the head unconditionally. This is the fast path
- * for most writes.
- */
-export function blindVersion(
-  current: Predecessor | undefined,
-  value: Value | undefined,
-  expiry: Timestamp,
-  writeTimestamp: Timestamp,
-  incarnation: string,
-  author: string,
-): Version {
-  const head = current?.timestamp ?? NEVER
-  assert(
-    writeTimestamp > head,
-    () => `write timestamp ${writeTimestamp} is not above the head's ${head}`,
-  )
-  const until = value === undefined ? NEVER : expiry
-  return storeVersion(current?.clock, writeTimestamp, incarnation, author, until, value)
-}
-
-/** The expiry of the new value. An offline edit that set none keeps that of the stored value. */
-function expiryOf(input: WriteInput, mergeBase: Version | undefined): Timestamp {
-  const { current, incoming } = input
-  const { expiry, ownDots } = incoming
-  // SDKs before 0.8.0 lack `keepExpiry`, and only repeat the expiry that they read.
-  const repeatsBase =
-    input.evaluation.keepsUnchangedExpiry &&
-    ownDots.length > 0 &&
-    expiry !== 0 &&
-    expiry === mergeBase?.expiry
-  const keeps = incoming.keepExpiry === true || repeatsBase
-  return keeps && current?.value !== undefined ? current.expiry : expiry
-}
-
-function newVersion(input: WriteInput, ownDot: Dot | undefined): Version {
-  const { current, incoming, writeTimestamp, incarnation } = input
-  const { author, value } = incoming
-  const expiry = expiryOf(input, undefined)
-  if (ownDot === undefined) {
-    return blindVersion(current, value, expiry, writeTimestamp, incarnation, author)
-  }
-  const clock = clockWithOwnDot(input)
-  const until = value === undefined ? NEVER : expiry
-  const version = { timestamp: writeTimestamp, clock, dot: ownDot, author, expiry: until, value }
-  return withOwnEdit(input, version, true)
-}
-
-/**
- * The head's value with the losing write's dot added to its clock, so that neither side hits this
- * conflict again.
- */
-function keptVersion(input: WriteInput, head: Version): Version {
-  const { dot, author, value } = head
-  const expiry = value === undefined ? NEVER : head.expiry
-  const clock = clockWithOwnDot(input)
-  const version = { timestamp: input.writeTimestamp, clock, dot, author, expiry, value }
-  return withOwnEdit(input, version, false)
-}
-
-function mergedVersion(
-  input: WriteInput,
-  { head, base }: Missed,
-  value: Value | undefined,
-): Version {
-  const { incoming, writeTimestamp, incarnation } = input
-  const clock = incoming.ownDots.length === 0 ? head.clock : clockWithOwnDot(input)
-  const expiry = value === undefined ? NEVER : expiryOf(input, base)
-  const version = storeVersion(clock, writeTimestamp, incarnation, incoming.author, expiry, value)
-  return withOwnEdit(input, version, true)
-}
-
-/** Adds what the clock does not tell about an offline edit. */
-function withOwnEdit(input: WriteInput, version: Version, tookEffect: boolean): Version {
-  const { incoming } = input
-  const dot = ownDotOf(incoming)
-  const isPruned = input.evaluation.keepsPrunedDots && dot && dot.counter <= version.clock.dropped
-  return withOptionalFields(version, {
-    editedSince: tookEffect ? editedSinceOf(incoming) : undefined,
-    recreatedAt: tookEffect && incoming.deletedAt !== undefined ? version.timestamp : undefined,
-    prunedDot: isPruned ? dot : undefined,
-  })
-}
-
-/** Undefined unless the write has several edits. */
-function editedSinceOf({ editTimes, ownDots }: IncomingWrite): number | undefined {
-  return editTimes !== undefined && editTimes.since < ownDots.at(-1)! ? editTimes.since : undefined
-}
-
-/**
- * The key's clock plus the last own dot. The context need not be merged in, because the write would
- * have been rejected if the context had an event that the key's clock lacks.
- */
-function clockWithOwnDot(input: WriteInput): VectorClock {
-  const { current, incoming, clockActors, incarnation } = input
-  const { actor, counter } = ownDotOf(incoming)!
-  const clock = current?.clock ?? EMPTY_CLOCK
-  // A dot that is too old for the clock counts as pruned, and every pruning raises `dropped`.
-  const advanced =
-    counter > clock.dropped
-      ? advanceClock(clock, actor, counter)
-      : dropThrough(clock, clock.dropped + 1)
-  return pruneClock(advanced, clockActors, storeActor(incarnation))
-}
-
 // ---- input validation ---------------------------------------------------------------------------
+
+/** The result of an offline edit that is malformed, already applied or dated too far ahead. */
+function checkOfflineEdit(input: WriteInput): Evaluation | undefined {
+  const { current, incoming, prunedDots } = input
+  const { actor, ownDots } = incoming
+  const malformed = ownDotsProblem(incoming)
+  if (malformed !== undefined) return reject('INVALID_ARGUMENT', malformed)
+  if (isDuplicate(current, { actor, ownDots, prunedDots })) {
+    return { kind: 'duplicate', version: current! }
+  }
+  const ahead = ownDots.at(-1)! - input.writeTimestamp
+  return ahead > input.clockMaxAheadMicros
+    ? reject('CLOCK_AHEAD', `the edit is dated ${ahead} µs ahead of the store's clock`)
+    : undefined
+}
 
 function ownDotsProblem({ actor, ownDots }: IncomingWrite): string | undefined {
   const problem = actorProblem(actor)
@@ -432,6 +314,18 @@ function sawNoValue({ context }: IncomingWrite): boolean {
 }
 
 // ---- results ------------------------------------------------------------------------------------
+
+/** Applies the write unchanged, as the successor of the head. */
+function follow(input: WriteInput): Evaluation {
+  const ownDot = ownDotOf(input.incoming)
+  return {
+    kind: 'write',
+    outcome: 'APPLIED',
+    version: newVersion(input, ownDot),
+    storeDot: ownDot === undefined,
+    conflict: undefined,
+  }
+}
 
 function resolved(
   input: WriteInput,

@@ -2,6 +2,8 @@
  * The rules by which each evaluation version computes results. Logs still contain older entries,
  * and each is evaluated by the rules of its own version, so a released row never changes. Any
  * change to a result needs a new rule, even one caused by a dependency or to a stored message.
+ *
+ * older-entries.ts and json/older-entries.ts say how a write is evaluated without each rule.
  */
 import { FEATURES, type AppliedFeatureRow } from '../base/features.ts'
 import { RELEASE } from '../base/release.ts'
@@ -78,3 +80,25 @@ export function rulesOf(evaluationVersion: number): EvaluationRules {
 }
 
 export const NEWEST_RULES = rulesOf(RELEASE.versions.at(-1)!.evaluation)
+
+/** For a rule, the functions that differ in entries from before it was introduced. */
+type Before<Functions> = { readonly [Rule in keyof EvaluationRules]?: Partial<Functions> }
+
+/**
+ * Returns a lookup of the functions that evaluate an entry: `newest`, with the replacements in
+ * `before` for each rule that the entry lacks. No two rules may replace the same function.
+ */
+export function byEvaluation<Functions extends object>(
+  newest: Functions,
+  before: Before<Functions>,
+): (evaluation: EvaluationRules) => Functions {
+  const rules = Object.keys(before) as (keyof EvaluationRules)[]
+  const known = new WeakMap<EvaluationRules, Functions>()
+  const build = (evaluation: EvaluationRules): Functions => {
+    const functions = { ...newest }
+    for (const rule of rules) if (!evaluation[rule]) Object.assign(functions, before[rule])
+    known.set(evaluation, functions)
+    return functions
+  }
+  return (evaluation) => known.get(evaluation) ?? build(evaluation)
+}

@@ -44,6 +44,11 @@ export function dotsPrunedSince(
   )
 }
 
+/** The dot of an offline edit, if the clock of its version could not hold it. */
+export function prunedDotOf(dot: Dot, { clock }: Version): Dot | undefined {
+  return dot.counter <= clock.dropped ? dot : undefined
+}
+
 /**
  * The page of `version`, the successor of `previous`.
  * @param pageSize a page with this many entries stays with `previous`

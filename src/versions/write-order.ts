@@ -8,9 +8,7 @@ import type { WriteInput } from './write-input.ts'
 export function fieldOrderOf(input: WriteInput, { head, base }: Missed): FieldOrder | undefined {
   const { ownDots, editTimes, mergeRules } = input.incoming
   const dot = ownDots.at(-1)
-  if (dot === undefined || mergeRules === undefined || !input.evaluation.datesFields) {
-    return undefined
-  }
+  if (dot === undefined || mergeRules === undefined) return undefined
   if (editTimes !== undefined) return givenOrder(editTimes.fields)
   // The write counts as one edit. If several versions follow its base, any may have the other edit.
   const theirs =

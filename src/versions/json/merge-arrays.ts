@@ -1,18 +1,16 @@
 /**
  * Matches the elements of three versions of an array by identity, and merges their order. An
- * element's identity is its `id`, or its text if it has none. Evaluation version 5 uses the
- * texts of all elements if one has no id.
+ * element's identity is its `id`, or its text if it has none.
  */
 import { diffDistinct } from '../distinct-diff.ts'
 import { packTexts, numberElements } from '../packed-elements.ts'
 import { elementsIn, mergeSequences } from '../merge-list.ts'
 import { NumberedSides } from '../numbered-sides.ts'
-import { areSame, type WorkBudget } from '../sequence-diff.ts'
+import { areSame, type diffSequences, type WorkBudget } from '../sequence-diff.ts'
 import type { ArraySides } from './array-sides.ts'
 import type { Children, JsonNode } from './node.ts'
 import { eachSide, type Sides } from './sides.ts'
 import { arrayText, integerOf } from './text.ts'
-import type { EvaluationRules } from '../evaluation-rules.ts'
 
 /** The member that identifies an element, unless a rule names another. */
 export const ID = 'id'
@@ -40,12 +38,29 @@ export interface Identities {
 export function identify(
   arrays: ArraySides,
   keyName: string | undefined,
-  { appliesRulesEverywhere }: EvaluationRules,
   budget: WorkBudget,
 ): Identities | undefined {
-  const { numbers, firsts } = arrays
+  const elements = readIds(arrays, keyName)
+  if (elements === undefined) return undefined
+  const { ids, steps } = elements
+  for (const number of arrays.numbers) budget.steps -= steps[number]!
+  const hasKey = keyName !== undefined
+  if (hasKey && ids.length > 0 && ids.every((id) => id === undefined)) return undefined
+  const identities = distinct(arrays, ids)
+  // A member that is called `id` by chance may have repeated values.
+  return identities ?? (hasKey || ids.every(isPlainId) ? undefined : distinct(arrays, []))
+}
+
+/**
+ * For each number of `arrays`, its id and the steps that reading it costs. Equal elements are
+ * opened once, but each costs its steps. Undefined unless all elements are strings or objects.
+ */
+export function readIds(
+  arrays: ArraySides,
+  keyName: string | undefined,
+): { readonly ids: readonly (string | undefined)[]; readonly steps: Int32Array } | undefined {
+  const { firsts } = arrays
   const name = keyName ?? ID
-  // Equal elements are opened once, but each costs its steps.
   const ids = new Array<string | undefined>(firsts.length).fill(undefined)
   const steps = new Int32Array(firsts.length)
   for (let number = 0; number < firsts.length; number++) {
@@ -55,16 +70,7 @@ export function identify(
     ids[number] = idOf(element, name, own)
     steps[number] = -own.steps
   }
-  for (const number of numbers) {
-    budget.steps -= steps[number]!
-    if (!appliesRulesEverywhere && !isPlainId(ids[number])) return distinct(arrays, [])
-  }
-  if (!appliesRulesEverywhere) return distinct(arrays, ids)
-  const hasKey = keyName !== undefined
-  if (hasKey && ids.length > 0 && ids.every((id) => id === undefined)) return undefined
-  const identities = distinct(arrays, ids)
-  // A member that is called `id` by chance may have repeated values.
-  return identities ?? (hasKey || ids.every(isPlainId) ? undefined : distinct(arrays, []))
+  return { ids, steps }
 }
 
 /** The text of the member that identifies an element. `null` identifies nothing. */
@@ -80,12 +86,12 @@ export function idOf(element: JsonNode, name: string, budget: WorkBudget): strin
   return undefined
 }
 
-function isPlainId(id: string | undefined): boolean {
+export function isPlainId(id: string | undefined): boolean {
   return id !== undefined && (id.startsWith('"') || integerOf(id) !== undefined)
 }
 
 /** @param ids the id for each number of `arrays` */
-function distinct(
+export function distinct(
   arrays: ArraySides,
   ids: readonly (string | undefined)[],
 ): Identities | undefined {
@@ -129,15 +135,24 @@ export function withoutIds(
 
 /** The identities of the merged array, in order; undefined = a conflict, or the budget ran out. */
 export function mergeOrder(
-  { count, all, sequences: [base, theirs, mine], positions }: Identities,
+  identities: Identities,
   mineIsHigher: boolean,
-  { appliesRulesEverywhere }: EvaluationRules,
   budget: WorkBudget,
 ): Int32Array | undefined {
+  const [base, theirs, mine] = identities.sequences
+  if (areSame(base, theirs)) return mine
+  if (areSame(base, mine)) return theirs
+  return mergeOrderByDiff(identities, mineIsHigher, budget, diffDistinct)
+}
+
+/** Merges the two orders as lists, whose changes `diff` finds. */
+export function mergeOrderByDiff(
+  { count, all, sequences: [base, theirs, mine], positions }: Identities,
+  mineIsHigher: boolean,
+  budget: WorkBudget,
+  diff: typeof diffSequences,
+): Int32Array | undefined {
   if (areSame(theirs, mine)) return mine
-  if (appliesRulesEverywhere && areSame(base, theirs)) return mine
-  if (appliesRulesEverywhere && areSame(base, mine)) return theirs
-  const diff = appliesRulesEverywhere ? diffDistinct : undefined
   const sides = new NumberedSides(all, base.length, theirs.length)
   const runs = mergeSequences(sides, { mineIsHigher, checksMoves: false, budget, diff })
   if ('kind' in runs) return undefined

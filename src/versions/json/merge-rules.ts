@@ -28,13 +28,17 @@ export function addCounters(
   return fitsInt64(sum) ? sum.toString() : OVERFLOW
 }
 
-/** @param comparesTimes see `EvaluationRules` */
-export function greaterOf(a: JsonNode, b: JsonNode, comparesTimes: boolean): string | undefined {
+/** The rule `max`: the later of two times, or else the greater string or number. */
+export function greaterOf(a: JsonNode, b: JsonNode): string | undefined {
   if (a.isString && b.isString) {
-    const [first, second] = [stringOf(a.text), stringOf(b.text)]
-    const later = comparesTimes ? timeBetween(fromUtf8(first), fromUtf8(second)) : 0n
-    return later > 0n || (later === 0n && first > second) ? a.text : b.text
+    const later = timeBetween(fromUtf8(stringOf(a.text)), fromUtf8(stringOf(b.text)))
+    if (later !== 0n) return later > 0n ? a.text : b.text
   }
+  return greaterStringOrNumber(a, b)
+}
+
+export function greaterStringOrNumber(a: JsonNode, b: JsonNode): string | undefined {
+  if (a.isString && b.isString) return stringOf(a.text) > stringOf(b.text) ? a.text : b.text
   if (!a.isNumber || !b.isNumber) return undefined
   const [first, second] = [integerOf(a.text) ?? Number(a.text), integerOf(b.text) ?? Number(b.text)]
   // A large integer can equal a double. The text then decides, so that the sides can be swapped.

@@ -10,23 +10,17 @@ import type { MergeRules } from '../types/type.ts'
 import type { JsonValue } from '../value.ts'
 import type { ConflictingField } from '../version.ts'
 import { ArraySides } from './array-sides.ts'
+import type { DOCUMENT_RULES } from './document-rules.ts'
 import type { LocationStep } from './field-order.ts'
 import { InnerRules } from './inner-rules.ts'
-import {
-  ABSENT,
-  ID,
-  identify,
-  mergedArray,
-  mergeOrder,
-  mergeTextLists,
-  withoutIds,
-} from './merge-arrays.ts'
+import { ABSENT, ID, mergedArray, mergeTextLists, withoutIds } from './merge-arrays.ts'
 import { firstName, MemberCursor, takeEqualMembers } from './member-cursor.ts'
-import { addCounters, greaterOf, mergeSets, OVERFLOW } from './merge-rules.ts'
+import { addCounters, mergeSets, OVERFLOW } from './merge-rules.ts'
 import { JsonNode, NO_CHILDREN, type Children } from './node.ts'
+import { documentRulesOf } from './older-entries.ts'
 import { rulesBelow, type PathRule } from './rules.ts'
 import { eachSide, type Sides } from './sides.ts'
-import { fromUtf8, memberText, objectText, pointerOf, stringOf, withoutExponents } from './text.ts'
+import { fromUtf8, memberText, objectText, pointerOf, stringOf } from './text.ts'
 import { truncateJson } from './truncate.ts'
 
 /** The step budget of a whole document. Parsing three versions of 1 MiB takes a tenth of it. */
@@ -79,10 +73,15 @@ class DocumentMerge {
   /** The rules whose pointers match the current path, or start with it. */
   private matching: readonly PathRule[]
   private readonly rules: MergeRules
+  private readonly documentRules: typeof DOCUMENT_RULES
+  /** Only in older entries: rules are ignored where an array or object is not opened. */
+  private readonly skipsUnopenedRules: boolean
   private readonly budget: WorkBudget
 
   constructor(rules: MergeRules, budget: WorkBudget) {
     this.rules = rules
+    this.documentRules = documentRulesOf(rules.evaluation)
+    this.skipsUnopenedRules = !rules.evaluation.appliesRulesEverywhere
     this.matching = rules.paths ?? []
     this.budget = budget
   }
@@ -102,13 +101,9 @@ class DocumentMerge {
 
   private isUnchanged(base: Field, side: Field): boolean {
     if (side?.text === base?.text) return true
-    if (
-      !this.rules.evaluation.comparesNumbers ||
-      base?.isNumber !== true ||
-      side?.isNumber !== true
+    return (
+      base !== undefined && side !== undefined && this.documentRules.areEqualNumbers(base, side)
     )
-      return false
-    return withoutExponents(base.text) === withoutExponents(side.text)
   }
 
   /**
@@ -171,7 +166,7 @@ class DocumentMerge {
         return undefined
       }
       case 'max':
-        return greaterOf(theirs, mine, this.rules.evaluation.comparesTimes)
+        return this.documentRules.greaterOf(theirs, mine)
       case 'lww': {
         const text = this.later(sides)
         const loser = text === mine.text ? theirs : mine
@@ -232,22 +227,21 @@ class DocumentMerge {
   /** @param keyName the member that the rule `key` names, if the array has that rule */
   private arrays(sides: Changed, keyName: string | undefined): string | undefined {
     const { budget } = this
-    const { evaluation } = this.rules
+    const { identify, mergeOrder } = this.documentRules
     const elements = this.elements(sides)
-    const identities =
-      budget.steps < 0 ? undefined : identify(elements, keyName, evaluation, budget)
+    const identities = budget.steps < 0 ? undefined : identify(elements, keyName, budget)
     // Without ids, an element that both sides changed alike has no base to apply a rule to.
     const hasInnerRule = this.matching.some(({ path }) => path.length > this.path.length)
     const baseCount = elements.children[0].count
     if (identities === undefined) {
-      const hasRule = hasInnerRule || (keyName !== undefined && evaluation.appliesRulesEverywhere)
+      const hasRule = hasInnerRule || (keyName !== undefined && !this.skipsUnopenedRules)
       return sides[1].text === sides[2].text && !hasRule ? sides[2].text : undefined
     }
     const { ids, sequences, positions } = identities
     if (hasInnerRule && this.innerRules().areInReplaced(withoutIds(elements, identities))) {
       return undefined
     }
-    const order = mergeOrder(identities, this.rules.mineIsHigher, evaluation, budget)
+    const order = mergeOrder(identities, this.rules.mineIsHigher, budget)
     if (order === undefined) return undefined
     const { children } = elements
     const numbers = elements.divide(elements.numbers)
@@ -291,7 +285,7 @@ class DocumentMerge {
 
   private innerRules(): InnerRules {
     return new InnerRules(
-      this.rules.evaluation.appliesRulesEverywhere ? this.matching : [],
+      this.skipsUnopenedRules ? [] : this.matching,
       this.path.length,
       this.budget,
     )

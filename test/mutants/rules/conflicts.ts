@@ -50,8 +50,8 @@ export const CONFLICTS: MutantGroup = {
       name: 'expiry-not-missed',
       rule: 'a write whose context was read before an expiry has missed it',
       where: 'src/versions/evaluate.ts',
-      find: 'if (!missesExpiry(input, seen.context)) return undefined',
-      put: 'if (!missesExpiry(input, seen.context) || seen.context.timestamp > 0) return undefined',
+      find: 'if (!rules.missesExpiry(input, seen.context))',
+      put: 'if (!rules.missesExpiry(input, seen.context) || seen.context.timestamp > 0)',
       caughtBy: { tests: [DELETIONS] },
     },
     {
@@ -98,8 +98,8 @@ export const CONFLICTS: MutantGroup = {
       name: 'expiry-removes-unseen-write',
       rule: 'a put whose expiry has passed removes no value that its writer has missed',
       where: 'src/versions/evaluate.ts',
-      find: 'if (takesEffect && expiresUnseenWrite(input, head)) {',
-      put: 'if (!takesEffect && expiresUnseenWrite(input, head)) {',
+      find: 'if (takesEffect && rules.expiresUnseenWrite(input, head)) {',
+      put: 'if (!takesEffect && rules.expiresUnseenWrite(input, head)) {',
       caughtBy: { tests: [SEQUENCES] },
     },
     {
@@ -153,7 +153,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'offline-recreation-unmarked',
       rule: 'an offline delete and put mark the key as created again',
-      where: 'src/versions/evaluate.ts',
+      where: 'src/versions/new-version.ts',
       find: 'tookEffect && incoming.deletedAt !== undefined',
       put: 'tookEffect && incoming.deletedAt === 0',
       caughtBy: { tests: [ACTUAL] },
@@ -265,7 +265,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'offline-edit-restores-expiry',
       rule: 'an offline increment or list edit keeps the expiry of the stored value',
-      where: 'src/versions/evaluate.ts',
+      where: 'src/versions/new-version.ts',
       find: 'incoming.keepExpiry === true || repeatsBase',
       put: 'repeatsBase',
       caughtBy: { tests: [LATE] },

@@ -233,8 +233,8 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       name: 'keyless-element-drops-the-key',
       rule: 'elements are matched by their key even if another has none',
       where: 'src/versions/json/merge-arrays.ts',
-      find: 'if (!appliesRulesEverywhere && !isPlainId',
-      put: 'if (!isPlainId',
+      find: 'const hasKey = keyName !== undefined',
+      put: 'if (!ids.every(isPlainId)) return distinct(arrays, [])\n  const hasKey = keyName !== undefined',
       caughtBy: { tests: [RULES] },
     },
     {
