@@ -22,15 +22,17 @@ function flagsOf(name: string, node: string): string[] {
 }
 
 const program = new Command('npm run bench --')
-  .description('Runs a benchmark. "NAME --help" shows its options.')
+  .description(
+    'Runs a benchmark. "NAME --help" shows its options. The durations are estimates for two cores.',
+  )
   .option('--node <executable>', 'the Node.js to run on (default: the one that the package ships)')
   .helpCommand(false)
 
-function run(name: string, args: readonly string[]): void {
+function run(name: string, file: string, args: readonly string[]): void {
   const isHelp = args.includes('--help') || args.includes('-h')
   const { node = isHelp ? process.execPath : shippedNode() } = program.opts<{ node?: string }>()
   const flags = flagsOf(name, node)
-  const child = spawn(node, [...flags, 'scripts/run-compiled.mjs', `bench/${name}.ts`, ...args], {
+  const child = spawn(node, [...flags, 'scripts/run-compiled.mjs', file, ...args], {
     stdio: 'inherit',
   })
   process.on('SIGTERM', () => child.kill())
@@ -38,10 +40,11 @@ function run(name: string, args: readonly string[]): void {
   child.on('exit', (code) => process.exit(code ?? 1))
 }
 
-for (const [name, summary] of Object.entries(BENCHMARKS)) {
-  const command = program.command(name).description(summary)
+for (const [name, { program: file, question, minutes, summary }] of Object.entries(BENCHMARKS)) {
+  const command = program.command(name).helpGroup(question)
+  command.description(`${String(minutes).padStart(2)} min  ${summary}`)
   command.helpOption(false).allowUnknownOption().allowExcessArguments()
-  command.action(() => run(name, command.args))
+  command.action(() => run(name, file, command.args))
 }
 if (process.argv.length === 2) program.help()
 program.parse()

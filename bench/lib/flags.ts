@@ -1,7 +1,7 @@
 /** The command line of a benchmark. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { EXIT_USAGE } from '../../src/base/exit.ts'
-import { BENCHMARKS } from './list.ts'
+import { BENCHMARKS, type BenchmarkName } from './list.ts'
 import { machineText } from './report.ts'
 
 /** What a shell reports for a process that SIGTERM has ended. */
@@ -15,10 +15,10 @@ type Flags<Values> = { [Name in keyof Values]: readonly [fallback: Values[Name],
  * default. A number must be above 0, unless its default is 0.
  */
 export function parseFlags<Values extends object>(
-  name: keyof typeof BENCHMARKS,
+  name: BenchmarkName,
   flags: Flags<Values>,
 ): Values {
-  const program = new Command(`npm run bench -- ${name}`).description(BENCHMARKS[name])
+  const program = new Command(`npm run bench -- ${name}`).description(BENCHMARKS[name].summary)
   for (const [key, [fallback, help]] of Object.entries(flags as Flags<Record<string, Value>>)) {
     const flag = `--${key.replace(/[A-Z]/g, '-$&').toLowerCase()}`
     program.addOption(optionOf(flag, fallback, help).default(fallback))

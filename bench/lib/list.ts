@@ -1,44 +1,136 @@
-/** The benchmarks. Each is a program in `bench/`, whose first comment has the details. */
-export const BENCHMARKS = {
-  admission: 'useful rate, memory and elections when unary gRPC or HTTP clients overload nodes',
-  backup: 'rate and memory of backup and restore, and their effect on latency',
-  collections: 'rows, memory and time of queries and indexed writes, beside MongoDB',
-  compare: 'throughput and latency beside etcd and Redis, or beside another build',
-  console: 'time until the web console shows 1,000 nodes and 100,000 shards',
-  contention: 'hot keys, long lists, and scans behind deleted keys',
-  counts: 'log entries, messages, log writes and allocated bytes per operation, simulated',
-  disk: 'puts and gets beside etcd, with several times more data than memory and page cache',
-  documents: 'history, CPU time and rates of JSON documents, against their targets',
-  failover: 'the outage when a node is killed, paused or isolated',
-  grow: 'latency and moved replicas while a cluster grows and shrinks',
-  http: "puts and gets over the HTTP API beside etcd's JSON gateway",
-  'idle-queries': 'log entries for repeated queries of unchanged data, simulated',
-  keys: 'reads, CPU time and memory of a node with millions of small keys',
-  'large-shard': 'memory and write latency while a large shard is moved, checked and split',
-  'large-values': 'memory and event loop stalls of every request on stored values of up to 1 MB',
-  layouts: 'rates against release 0.11.2: with the defaults, on twelve shards, and throttled',
-  'live-queries': 'queries and memory of a client with 100 live queries on 100,000 documents',
-  mixed: 'memory and elections under large puts, scans, watches and slow readers at once',
-  'node-cost': 'CPU time per operation in a simulated cluster, without disk or network',
-  overload: 'useful throughput when several times the peak rate is offered',
-  participants:
-    'memory and elections during a transaction on 1,024 shards, also if its gateway dies',
-  'partition-queries': 'packets and rows of a query of one partition on 3 and 192 nodes, simulated',
-  peers: 'sockets and memory of a node for each of 999 idle peers, on the real transport',
-  placement: 'cost and quality of planning for 1,000 nodes and 100,000 shards',
-  priority: 'latency of small puts beside scans, gets and uploads, and their rates, beside etcd',
-  publish: 'the tables and plots of the performance page and the README',
-  'query-costs': 'rows and memory of queries beside expired, wide, deleted and changing data',
-  queue: 'rows that a work queue reads per job, behind a backlog and behind finished jobs',
-  rebalance: 'latency before, during and after a fourth node joins under load',
-  retention: 'disk space while history accumulates and is collected',
-  'round-trips': 'latency in network round trips beside etcd, over links with a long delay',
-  scale: 'packets and outages of 1,000 real nodes that fail, return and grow, simulated',
-  'scale-model': 'puts and transfers on 3, 6 and 12 equally throttled nodes, new and grown',
-  scans: 'engine rows and time of scans by prefix, and the cost of the key index',
-  scrape: 'how long a scrape of the metrics blocks the event loop',
-  shards: 'idle cost, restart time and election time with thousands of shards',
-  soak: 'whether memory and disk level off under a long, mixed load',
-  stall: 'time until each workload of kvbench has recovered from a pause of all nodes',
-  transfers: 'rate and CPU time of transfers beside etcd: across shards, in a tag, on one shard',
+/**
+ * The benchmarks, by the question that they answer. Each is the program `bench/FOLDER/NAME.ts`,
+ * whose first comment has the details.
+ */
+
+/** The duration is an estimate, for the default options on a quiet machine with two cores. */
+type Entry = readonly [minutes: number, summary: string]
+
+interface Folder {
+  readonly question: string
+  readonly benchmarks: Readonly<Record<string, Entry>>
 }
+
+export const FOLDERS = {
+  comparison: {
+    question: 'How does RingKV compare with its peers?',
+    benchmarks: {
+      collections: [10, 'rows, memory and time of queries and indexed writes, beside MongoDB'],
+      compare: [20, 'throughput and latency beside etcd and Redis, or beside another build'],
+      contention: [3, 'hot keys, long lists, and scans behind deleted keys'],
+      disk: [
+        10,
+        'puts and gets beside etcd, with several times more data than memory and page cache',
+      ],
+      priority: [
+        15,
+        'latency of small puts beside scans, gets and uploads, and their rates, beside etcd',
+      ],
+      'round-trips': [
+        5,
+        'latency in network round trips beside etcd, over links with a long delay',
+      ],
+      scans: [15, 'engine rows and time of scans by prefix, and the cost of the key index'],
+      transfers: [
+        5,
+        'rate and CPU time of transfers beside etcd: across shards, in a tag, on one shard',
+      ],
+    },
+  },
+  scaling: {
+    question: 'What do more nodes and shards gain, and what do they cost?',
+    benchmarks: {
+      participants: [
+        2,
+        'memory and elections during a transaction on 1,024 shards, also if its gateway dies',
+      ],
+      peers: [2, 'sockets and memory of a node for each of 999 idle peers, on the real transport'],
+      placement: [1, 'cost and quality of planning for 1,000 nodes and 100,000 shards'],
+      scale: [20, 'packets and outages of 1,000 real nodes that fail, return and grow, simulated'],
+      'scale-model': [
+        15,
+        'puts and transfers on 3 to 193 nodes: by CPU time, throttled, and simulated',
+      ],
+    },
+  },
+  overload: {
+    question: 'Does an overloaded node keep serving, within its memory?',
+    benchmarks: {
+      admission: [
+        4,
+        'useful rate, memory and elections when unary gRPC or HTTP clients overload nodes',
+      ],
+      keys: [10, 'reads, CPU time and memory of a node with millions of small keys'],
+      'large-values': [
+        10,
+        'memory and event loop stalls of every request on stored values of up to 1 MB',
+      ],
+      mixed: [3, 'memory and elections under large puts, scans, watches and slow readers at once'],
+      overload: [3, 'useful throughput when several times the peak rate is offered'],
+      soak: [50, 'whether memory and disk level off under a long, mixed load'],
+      stall: [10, 'time until each workload of kvbench has recovered from a pause of all nodes'],
+    },
+  },
+  operations: {
+    question: 'What do failures, changes and monitoring cost a cluster?',
+    benchmarks: {
+      console: [1, 'time until the web console shows 1,000 nodes and 100,000 shards'],
+      failover: [4, 'the outage when a node is killed, paused or isolated'],
+      grow: [4, 'latency and moved replicas while a cluster grows and shrinks'],
+      'large-shard': [
+        10,
+        'memory and write latency while a large shard is moved, checked and split',
+      ],
+      rebalance: [4, 'latency before, during and after a fourth node joins under load'],
+      retention: [4, 'disk space while history accumulates and is collected'],
+      scrape: [1, 'how long a scrape of the metrics blocks the event loop'],
+    },
+  },
+  counts: {
+    question: 'How much work does an operation take, on any machine?',
+    benchmarks: {
+      counts: [1, 'log entries, messages, log writes and allocated bytes per operation, simulated'],
+      'idle-queries': [1, 'log entries for repeated queries of unchanged data, simulated'],
+      'live-queries': [
+        2,
+        'queries and memory of a client with 100 live queries on 100,000 documents',
+      ],
+      'partition-queries': [
+        2,
+        'packets and rows of a query of one partition on 3 and 192 nodes, simulated',
+      ],
+      'query-costs': [
+        3,
+        'rows and memory of queries beside expired, wide, deleted and changing data',
+      ],
+      queue: [2, 'rows that a work queue reads per job, behind a backlog and behind finished jobs'],
+    },
+  },
+  publish: {
+    question: 'Which figures does the manual give?',
+    benchmarks: {
+      publish: [35, 'the tables and plots of the performance page and the README'],
+    },
+  },
+} as const satisfies Record<string, Folder>
+
+type Folders = typeof FOLDERS
+export type BenchmarkName = {
+  [Name in keyof Folders]: keyof Folders[Name]['benchmarks']
+}[keyof Folders]
+
+export interface Benchmark {
+  /** Relative to the root of the repository. */
+  readonly program: string
+  readonly question: string
+  readonly minutes: number
+  readonly summary: string
+}
+
+export const BENCHMARKS = Object.fromEntries(
+  Object.entries<Folder>(FOLDERS).flatMap(([folder, { question, benchmarks }]) =>
+    Object.entries(benchmarks).map(([name, [minutes, summary]]) => {
+      return [name, { program: `bench/${folder}/${name}.ts`, question, minutes, summary }]
+    }),
+  ),
+) as Readonly<Record<BenchmarkName, Benchmark>>

@@ -1,8 +1,8 @@
 /** The comparison with etcd: its tables, the plot of latencies, and the README's table. */
 import { percentileChart } from '../../src/cli/kvbench/chart.ts'
-import { installedEtcd } from '../compare/etcd-cluster.ts'
-import { startEtcd } from '../compare/etcd.ts'
-import { getsFirst, runGroups } from '../compare/groups.ts'
+import { installedEtcd } from '../comparison/compare/etcd-cluster.ts'
+import { startEtcd } from '../comparison/compare/etcd.ts'
+import { getsFirst, runGroups } from '../comparison/compare/groups.ts'
 import {
   isContended,
   LARGER,
@@ -11,10 +11,10 @@ import {
   type Block,
   type Measure,
   type WorkloadResults,
-} from '../compare/measure.ts'
-import { attemptsPerCommit } from '../compare/report.ts'
-import { startRingKv, type RingKvSystem } from '../compare/ringkv.ts'
-import { KEYS, type System } from '../compare/system.ts'
+} from '../comparison/compare/measure.ts'
+import { attemptsPerCommit } from '../comparison/compare/report.ts'
+import { startRingKv, type RingKvSystem } from '../comparison/compare/ringkv.ts'
+import { KEYS, type System } from '../comparison/compare/system.ts'
 import { shown, shownSpread, table } from '../lib/report.ts'
 import { latenciesOf, median, percentileMs, ratios } from '../lib/statistics.ts'
 import type { Pages } from './pages.ts'
@@ -171,11 +171,10 @@ function costTable(results: readonly Result[]): string {
   return table(['RingKV / etcd', ...titles], rows)
 }
 
+/** Has no rates: a median of ratios is not the ratio of the median rates, and would seem wrong. */
 export function headlineRow(result: Row): string[] {
   return [
     result.title,
-    shown(rateOf(result.own)),
-    shown(rateOf(result.etcd)),
     ratioOf(result),
     both(result, (blocks) => percentileMs(latenciesOf(blocks), 99)),
   ]

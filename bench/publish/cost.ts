@@ -1,8 +1,8 @@
 /** The cost of writes against the number of shards and of nodes: a table and a plot. */
 import type { Chart, Series } from '../../src/cli/kvbench/chart.ts'
-import { runBlock, type Block } from '../compare/measure.ts'
-import { startRingKv } from '../compare/ringkv.ts'
-import { KEYS } from '../compare/system.ts'
+import { runBlock, type Block } from '../comparison/compare/measure.ts'
+import { startRingKv } from '../comparison/compare/ringkv.ts'
+import { KEYS } from '../comparison/compare/system.ts'
 import { shown, table } from '../lib/report.ts'
 import { sum } from '../lib/statistics.ts'
 import { failed } from '../lib/targets.ts'

@@ -24,10 +24,8 @@ const PAGE_OF_BLOCK = {
 type Block = keyof typeof PAGE_OF_BLOCK
 
 const HEADLINE_TITLES = [
-  'Operations per second, from one client unless stated',
-  'RingKV',
-  'etcd',
-  'Ratio',
+  'Operation, from one client unless stated',
+  "RingKV's rate / etcd's",
   'p99 ms, RingKV / etcd',
 ]
 /** Starts the titles of the rows that the transfers contribute to the README's table. */

@@ -1,6 +1,6 @@
 /** Loads stores with keys and warms them up, before they are measured. */
-import { runBlock } from '../compare/measure.ts'
-import type { LoadableSystem } from '../compare/system.ts'
+import { runBlock } from '../comparison/compare/measure.ts'
+import type { LoadableSystem } from '../comparison/compare/system.ts'
 import { settled } from '../lib/process-usage.ts'
 import { shown } from '../lib/report.ts'
 import { loadedKeys, type Settings } from './settings.ts'

@@ -1,7 +1,7 @@
 /** What the parts of the `publish` benchmark share. */
 import { VERSION } from '../../src/base/version.ts'
-import type { RingKvSystem } from '../compare/ringkv.ts'
-import type { Variant } from '../compare/system.ts'
+import type { RingKvSystem } from '../comparison/compare/ringkv.ts'
+import type { Variant } from '../comparison/compare/system.ts'
 import { machineText, shown } from '../lib/report.ts'
 import { sum } from '../lib/statistics.ts'
 

@@ -1,8 +1,8 @@
 /** The tables of transfers and of round trips. Each starts its own clusters. */
-import { installedEtcd } from '../compare/etcd-cluster.ts'
+import { installedEtcd } from '../comparison/compare/etcd-cluster.ts'
 import { checkTargets } from '../lib/targets.ts'
-import { measureRoundTrips, ROUND_TRIP_DEFAULTS } from '../round-trips/measure.ts'
-import { measureTransfers, transfersTable } from '../transfers/measure.ts'
+import { measureRoundTrips, ROUND_TRIP_DEFAULTS } from '../comparison/round-trips/measure.ts'
+import { measureTransfers, transfersTable } from '../comparison/transfers/measure.ts'
 import { headlineRow } from './comparison.ts'
 import { TRANSFER_ROW, type Pages } from './pages.ts'
 import { conditions, type Settings } from './settings.ts'

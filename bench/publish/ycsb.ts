@@ -1,7 +1,7 @@
 /** The table of the YCSB core workloads. */
 import { YCSB_ZIPF } from '../../src/cli/kvbench/ycsb.ts'
-import { runBlock, type Measure } from '../compare/measure.ts'
-import type { RingKvSystem } from '../compare/ringkv.ts'
+import { runBlock, type Measure } from '../comparison/compare/measure.ts'
+import type { RingKvSystem } from '../comparison/compare/ringkv.ts'
 import { table } from '../lib/report.ts'
 import { percentileMs } from '../lib/statistics.ts'
 import type { Pages } from './pages.ts'

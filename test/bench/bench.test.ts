@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import sinon from 'sinon'
 import { putsAndGets } from '../../bench/lib/cluster.ts'
-import { BENCHMARKS } from '../../bench/lib/list.ts'
+import { BENCHMARKS, FOLDERS } from '../../bench/lib/list.ts'
 import { Load, startLoad, type Done } from '../../bench/lib/load.ts'
 import { median, percentileMs } from '../../bench/lib/statistics.ts'
 
@@ -10,11 +11,17 @@ describe('the benchmarks', () => {
   afterEach(() => sinon.restore())
 
   it('are all listed', () => {
-    const files = readdirSync(new URL('../../bench', import.meta.url))
-    const names = [...Object.keys(BENCHMARKS), 'main', 'steps']
+    // The folder `publish` has one program, beside the parts that it imports.
+    const folders = Object.keys(FOLDERS).filter((folder) => folder !== 'publish')
+    const files = ['', ...folders].flatMap((folder) =>
+      readdirSync(new URL(`../../bench/${folder}`, import.meta.url)).map((file) =>
+        join('bench', folder, file),
+      ),
+    )
+    const listed = Object.values(BENCHMARKS).map(({ program }) => program)
     assert.deepEqual(
-      files.filter((file) => file.endsWith('.ts')).sort(),
-      names.map((name) => `${name}.ts`).sort(),
+      [...files.filter((file) => file.endsWith('.ts')), 'bench/publish/publish.ts'].sort(),
+      [...listed, 'bench/main.ts', 'bench/steps.ts'].sort(),
     )
   })
 

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import sinon from 'sinon'
-import { loadPartitions } from '../../bench/compare/system.ts'
+import { loadPartitions } from '../../bench/comparison/compare/system.ts'
 import { Pages } from '../../bench/publish/pages.ts'
 
 const PROJECT = join(import.meta.dirname, '..', '..')
@@ -34,16 +34,16 @@ describe('the publish benchmark', () => {
     const pages = new Pages(PROJECT, directory)
     const log = sinon.stub(console, 'log')
     try {
-      await pages.writeHeadline('transfers', [['Transfer: new', '1', '2', '3', '4']])
-      await pages.writeHeadline('sizes', [['Get of 1 MB', '9', '9', '9', '9']])
-      await pages.writeHeadline('comparison', [['Put', '5', '6', '7', '8']])
+      await pages.writeHeadline('transfers', [['Transfer: new', '1', '2']])
+      await pages.writeHeadline('sizes', [['Get of 1 MB', '9', '9']])
+      await pages.writeHeadline('comparison', [['Put', '5', '6']])
     } finally {
       log.restore()
     }
     const page = readFileSync(join(directory, 'README.md'), 'utf8').replaceAll(/[ |]+/g, ' ')
     assert.match(
       page,
-      /-: \n Put 5 6 7 8 \n Get of 1 MB 9 9 9 9 \n Transfer: new 1 2 3 4 \n\n<!-- headline end/,
+      /-: \n Put 5 6 \n Get of 1 MB 9 9 \n Transfer: new 1 2 \n\n<!-- headline end/,
     )
   })
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
-import { Failures } from '../../bench/soak/failures.ts'
-import { changesTable, samplesOf } from '../../bench/soak/node-metrics.ts'
+import { Failures } from '../../bench/overload/soak/failures.ts'
+import { changesTable, samplesOf } from '../../bench/overload/soak/node-metrics.ts'
 import { RingKvError } from '../../src/base/errors.ts'
 
 describe('the soak benchmark', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
-import { isComparable } from '../../bench/compare/etcd-cluster.ts'
+import { isComparable } from '../../bench/comparison/compare/etcd-cluster.ts'
 import { checkTargets, type Target, type Targets } from '../../bench/lib/targets.ts'
 
 /** The output and the exit code of a benchmark that makes these checks. */

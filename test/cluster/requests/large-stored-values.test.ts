@@ -3,9 +3,14 @@
  * apply scaled down alike. It counts bytes and work in place of memory and time.
  */
 import assert from 'node:assert/strict'
-import { CaseRunner } from '../../../bench/large-values/case-runner.ts'
-import { CASES, isAcrossShards, isRecovery, type Case } from '../../../bench/large-values/cases.ts'
-import { defineCollection } from '../../../bench/large-values/stored-set.ts'
+import { CaseRunner } from '../../../bench/overload/large-values/case-runner.ts'
+import {
+  CASES,
+  isAcrossShards,
+  isRecovery,
+  type Case,
+} from '../../../bench/overload/large-values/cases.ts'
+import { defineCollection } from '../../../bench/overload/large-values/stored-set.ts'
 import type { RingKvClient } from '../../../src/client/index.ts'
 import { ApplyMeters } from '../../../src/metrics/apply-meters.ts'
 import { OPERATION_NAMES } from '../../../src/net/wire/operation-table.ts'
