@@ -15,6 +15,11 @@ export function cpuSeconds(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
 }
 
+/** The cumulative CPU time of a process's main thread, in seconds. */
+export function eventLoopSeconds(pid: number): number {
+  return Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e9
+}
+
 /** The time that a process's threads spent runnable but waiting for a CPU, in seconds. */
 export function runQueueSeconds(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`)

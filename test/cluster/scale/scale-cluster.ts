@@ -22,8 +22,8 @@ export class ScaleCluster {
   readonly rig: RigCluster
   readonly random = new SeededRandom(1)
 
-  constructor(nodes: number) {
-    const settings = { initialShards: 'default', logMax: 2 ** 26 }
+  constructor(nodes: number, initialShards: number | 'default' = 'default') {
+    const settings = { initialShards, logMax: 2 ** 26 }
     this.rig = new RigCluster({ nodes, settings, labels: labelsOf })
     this.rig.network.latencyMs = () => 1 + this.random.integer(0, 2) / 2
   }

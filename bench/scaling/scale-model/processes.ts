@@ -1,0 +1,169 @@
+/**
+ * Measures a cluster of real processes, first without a limit and then throttled. Both methods get
+ * the same warm nodes, shards, leaders and callers, so that only the method differs.
+ */
+import { setTimeout as pause } from 'node:timers/promises'
+import { SeededRandom } from '../../../src/base/random.ts'
+import type { RingKvClient } from '../../../src/client/index.ts'
+import { eventually } from '../../../test/e2e/harness/eventually.ts'
+import type { Cluster } from '../../../test/e2e/harness/real-cluster.ts'
+import { Cgroup, slowerTimers } from '../../lib/cgroup.ts'
+import { electionsOf, kvctl, pidsOf, startCluster, totalOf } from '../../lib/cluster.ts'
+import { startLoad } from '../../lib/load.ts'
+import { cpuSeconds, eventLoopSeconds } from '../../lib/process-usage.ts'
+import { mean, percentileMs, sum } from '../../lib/statistics.ts'
+import {
+  accountKey,
+  ACCOUNTS_PER_NODE,
+  operationsOf,
+  TIMEOUT_MS,
+  WORKLOADS,
+  type Layout,
+  type Result,
+  type Workload,
+} from './workloads.ts'
+
+/** The cores of a throttled node. With less, transfers run into timeouts that cannot be scaled. */
+export const SHARE = 0.1
+/** Nodes that share the machine are as slow as throttled ones, so all have the slower timers. */
+const NODE_FLAGS = [...slowerTimers(SHARE), '--slow-request', '0ms']
+const FILL = { inFlight: 16, rows: 500 }
+/** A sample begins once each caller has started this many operations, on average. */
+const UNCOUNTED_PER_CALLER = 3
+const WITHIN_MS = 900_000
+
+export interface Plan {
+  /** For each node. */
+  readonly callers: number
+  /** The CPU seconds of the average node. */
+  readonly warmUp: number
+  readonly seconds: number
+  /** Of the throttle. A longer one delays every message, and a shorter one empties the caches. */
+  readonly periodMs: number
+}
+
+/** CPU times are in microseconds for one operation of the cluster. */
+export interface Sample {
+  readonly rate: number
+  readonly p50Ms: number
+  /** The greatest CPU time of any event loop. */
+  readonly loopMicros: number
+  /** That of the first half of the sample, divided by that of the second. A cold node has more. */
+  readonly drift: number
+  /** The CPU time of each node, with all its threads. */
+  readonly nodeMicros: readonly number[]
+  readonly clientMicros: number
+  /** For one operation, summed over all replicas. */
+  readonly entries: number
+  readonly elections: number
+}
+
+export interface Measured extends Result<Sample> {
+  /** Of random transfers. */
+  readonly throttled: Sample | undefined
+}
+
+export async function measureProcesses(
+  layout: Layout,
+  plan: Plan,
+  isThrottled: boolean,
+): Promise<Measured> {
+  const spreadLeaders = layout.shards !== 'default'
+  const cluster = await startCluster({
+    ...layout,
+    spreadLeaders,
+    flags: NODE_FLAGS,
+    startTimeoutMs: WITHIN_MS,
+  })
+  try {
+    await kvctl(cluster, `config set loadSplitReplicas=0 splitMinBytes=${2 ** 34}`)
+    const pids = pidsOf(cluster)
+    const kv = await cluster.connect({ timeoutMs: TIMEOUT_MS })
+    const operations = operationsOf(kv, layout.nodes, new SeededRandom(1))
+    const inFlight = plan.callers * layout.nodes
+    const warmAt = mean(pids.map(cpuSeconds)) + plan.warmUp
+    await fill(kv, ACCOUNTS_PER_NODE * layout.nodes)
+    // The workloads run together, or V8 would optimize for one and then start again for the next.
+    const mixed = startLoad((index) => operations[WORKLOADS[index % WORKLOADS.length]!](), {
+      inFlight,
+    })
+    const isWarm = (): boolean => mean(pids.map(cpuSeconds)) >= warmAt
+    await eventually('the nodes are warm', isWarm, WITHIN_MS, 200).finally(() => mixed.stop())
+    await mixed.finished()
+
+    const figures = {} as Record<Workload, Sample>
+    for (const workload of WORKLOADS)
+      figures[workload] = await sample(cluster, operations[workload], inFlight, plan.seconds)
+    const { shards } = await cluster.node(1).admin.call('Status')
+    if (!isThrottled) return { layout, shards, figures, throttled: undefined }
+    const groups = pids.map((pid) => Cgroup.limitCpu(pid, SHARE, plan.periodMs))
+    // A throttled node pauses for up to a second to collect garbage, so its sample is longer.
+    const throttled = await sample(
+      cluster,
+      operations['random transfers'],
+      inFlight,
+      2 * plan.seconds,
+    ).finally(() => groups.forEach((group) => group.remove()))
+    return { layout, shards, figures, throttled }
+  } finally {
+    await cluster.destroy()
+  }
+}
+
+async function fill(kv: RingKvClient, accounts: number): Promise<void> {
+  const { inFlight, rows } = FILL
+  const put = (batch: number): Promise<unknown> =>
+    kv.batchPut(
+      Array.from({ length: rows }, (_, at) => ({ key: accountKey(batch * rows + at), value: 0n })),
+    )
+  await startLoad(put, { inFlight, count: accounts / rows }).finished()
+}
+
+async function sample(
+  cluster: Cluster,
+  operation: () => Promise<unknown>,
+  inFlight: number,
+  seconds: number,
+): Promise<Sample> {
+  const pids = pidsOf(cluster)
+  const entriesSoFar = (): Promise<number> => totalOf(cluster, 'ringkv_log_batch_entries_sum')
+  // The metrics are read while no load runs, so that a scrape adds no CPU time to the sample.
+  const [entries, elections] = [await entriesSoFar(), await electionsOf(cluster)]
+  const load = startLoad(operation, { inFlight })
+  const read = () => ({
+    started: load.started,
+    loops: pids.map(eventLoopSeconds),
+    nodes: pids.map(cpuSeconds),
+    client: [eventLoopSeconds(process.pid)],
+  })
+  type Reading = ReturnType<typeof read>
+  const micros = (name: Exclude<keyof Reading, 'started'>, from: Reading, to: Reading): number[] =>
+    to[name].map((total, at) => ((total - from[name][at]!) * 1e6) / (to.started - from.started))
+  const busiestLoop = (from: Reading, to: Reading): number => Math.max(...micros('loops', from, to))
+  try {
+    const isSteady = (): boolean => load.started >= UNCOUNTED_PER_CALLER * inFlight
+    await pause(seconds * 100)
+    await eventually('the load is steady', isSteady, TIMEOUT_MS, 100)
+    load.take()
+    const first = read()
+    await pause(seconds * 500)
+    const middle = read()
+    await pause(seconds * 500)
+    const last = read()
+    const { rate, latencies } = load.take()
+    load.stop()
+    await load.finished()
+    return {
+      rate,
+      p50Ms: percentileMs(latencies, 50),
+      loopMicros: busiestLoop(first, last),
+      drift: busiestLoop(first, middle) / busiestLoop(middle, last),
+      nodeMicros: micros('nodes', first, last),
+      clientMicros: sum(micros('client', first, last)),
+      entries: ((await entriesSoFar()) - entries) / load.started,
+      elections: (await electionsOf(cluster)) - elections,
+    }
+  } finally {
+    load.stop()
+  }
+}
