@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { featuresAt, RELEASE, rangeOf } from '../../src/base/release.ts'
 import { VERSION } from '../../src/base/version.ts'
 import { EVALUATION_VERSION } from '../../src/shard/messages/command.ts'
@@ -18,6 +19,13 @@ describe('the release', () => {
       return (major * 1000 + minor) * 1000 + patch
     }
     assert(numbers(RELEASE.versions.at(-1)!.software) <= numbers(VERSION))
+  })
+
+  it('has the same version in the programs, the npm package and the Python package', () => {
+    const versionIn = (path: string, pattern: RegExp): string | undefined =>
+      pattern.exec(readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8'))?.[1]
+    assert.equal(versionIn('package.json', /"version": "(.*)"/), VERSION)
+    assert.equal(versionIn('clients/python/ringkv/__init__.py', /^__version__ = "(.*)"/m), VERSION)
   })
 
   it('assumes version 1 for a node that reports no version range', () => {

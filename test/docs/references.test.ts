@@ -13,7 +13,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, normalize } from 'node:path'
 
 const PROJECT = join(import.meta.dirname, '..', '..')
-const FOLDERS = ['src', 'test', 'bench', 'deploy', 'proto', 'scripts', 'examples', 'docs', '.ci']
+const FOLDERS = [
+  ...['src', 'test', 'bench', 'deploy', 'proto', 'scripts'],
+  ...['clients', 'examples', 'docs', '.ci'],
+]
 const DECISIONS = 'docs/internals/decisions'
 /** Not in the repository: it is distributed with the scripts (test/conformance/README.md). */
 const FORMAT_OF_SCRIPTS = 'FORMAT.md'

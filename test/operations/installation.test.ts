@@ -159,6 +159,7 @@ describe('installing the npm packages', () => {
         ROOT,
         'cp',
         '-r',
+        'clients',
         'deploy',
         'dist',
         'docs',
@@ -181,6 +182,12 @@ describe('installing the npm packages', () => {
 
     it('contain every page that the README links to', () => {
       assertReadmeLinksWork(project, 'ringkv')
+    })
+
+    it('contain the Python package, which the Python example finds', async () => {
+      const examples = join(project, 'node_modules/ringkv/examples/python')
+      const script = 'import http_client; print(http_client.ringkv.__version__)'
+      assert.equal(await run(examples, 'python3', '-S', '-B', '-c', script), `${VERSION}\n`)
     })
 
     it('run the example of the README and kvd', async () => {

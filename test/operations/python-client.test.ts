@@ -1,69 +1,179 @@
-/** Checks examples/python, and runs python/http_client_test.py against three secure nodes. */
+/**
+ * Checks the Python files, installs clients/python outside the checkout, and runs the tests in
+ * python/ against its wheel and three secure nodes.
+ *
+ * RINGKV_PYTHONS lists the interpreters, separated by colons. Default: python3.
+ */
 import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { VERSION } from '../../src/base/version.ts'
+import { json } from '../../src/client/index.ts'
 import { SecureCluster } from '../e2e/harness/secure-cluster.ts'
+import { pythonOf, samples } from './python/samples.ts'
 
-const EXAMPLES = join(import.meta.dirname, '..', '..', 'examples', 'python')
+const ROOT = join(import.meta.dirname, '..', '..')
 const TESTS = join(import.meta.dirname, 'python')
+const PYTHONS = (process.env['RINGKV_PYTHONS'] ?? 'python3').split(':')
 const PASSWORD = 'correct horse battery'
+const WHEEL = `ringkv-${VERSION}-py3-none-any.whl`
+/** Before its release 70.1, setuptools needs the package `wheel`. */
+const HAS_BUILD_TOOLS = `import pip, setuptools.dist
+setuptools.dist.Distribution().get_command_class("bdist_wheel")`
+
+const run = promisify(execFile)
 
 describe('the Python files', () => {
-  const ruffFlags = ['--no-cache', '--config', 'pyproject.toml', '.', TESTS]
+  const typed = ['clients/python/ringkv', 'examples/python/http_client.py']
   for (const [title, program, ...args] of [
-    ['pass ruff check', 'ruff', 'check', ...ruffFlags],
-    ['pass ruff format', 'ruff', 'format', '--diff', ...ruffFlags],
-    ['pass mypy', 'mypy', '--cache-dir', '/dev/null'],
+    ['pass ruff check', 'ruff', 'check', '--no-cache'],
+    ['pass ruff format', 'ruff', 'format', '--diff', '--no-cache'],
+    ['pass mypy', 'mypy', '--strict', '--cache-dir', '/dev/null', ...typed],
   ]) {
     it(title!, function () {
-      const run = spawnSync(program!, args, { cwd: EXAMPLES, encoding: 'utf8' })
-      if (run.error !== undefined) this.skip()
-      assert.equal(run.status, 0, run.stdout + run.stderr)
+      const check = spawnSync(program!, args, { cwd: ROOT, encoding: 'utf8' })
+      if (check.error !== undefined) this.skip()
+      assert.equal(check.status, 0, check.stdout + check.stderr)
     })
   }
 })
 
-describe('the Python HTTP client', () => {
-  let secure: SecureCluster
+describe('the Python package', () => {
+  let directory: string
+  /** A copy of the sources, since a build leaves files in them. */
+  let checkout: string
+  let installed: string
 
-  before(async () => {
-    secure = await SecureCluster.start({ shards: 4, api: true })
-    await secure.kvctl(['role', 'add', 'notes'])
-    await secure.kvctl(['role', 'grant', 'notes', 'read', 'write', '--prefix', 'note:'])
-    await secure.kvctl(['user', 'add', 'bob', '--role', 'notes', '--password'], `${PASSWORD}\n`)
-  })
-
-  after(() => secure.destroy())
-
-  /** The client's first node is the one that leads the most shards. */
-  async function unittest(name: string) {
-    const { cluster, certificates } = secure
-    const shards = await cluster.listShards()
-    const led = (id: number) => shards.filter(({ leader }) => leader === id).length
-    const nodes = [...cluster.nodes].sort((a, b) => led(b.id) - led(a.id))
-    const facts = {
-      ...certificates.files('client-admin'),
-      urls: nodes.map(({ id }) => `https://127.0.0.1:${cluster.apiPorts[id - 1]}`),
-      leaderPid: nodes[0]!.process!.pid,
-      password: PASSWORD,
-    }
-    const env = { PATH: process.env['PATH'], PYTHONPATH: EXAMPLES, CLUSTER: JSON.stringify(facts) }
-    const args = ['-S', '-B', '-W', 'ignore::ResourceWarning', 'http_client_test.py', name]
-    const options = { cwd: TESTS, env, timeout: 170_000 }
-    const { stderr } = await promisify(execFile)('python3', args, options)
-    assert.match(stderr, /^Ran [1-9]/m)
-    return nodes[0]!
+  /** Uses build tools that are present, so that it needs PyPI only if there are none. */
+  async function pip(command: string, ...args: string[]): Promise<void> {
+    const builder = [...PYTHONS, '/usr/bin/python3'].find(
+      (python) => spawnSync(python, ['-c', HAS_BUILD_TOOLS]).status === 0,
+    )
+    const flags = builder === undefined ? [] : ['--no-build-isolation', '--no-index']
+    const all = ['-m', 'pip', command, '--disable-pip-version-check', ...flags, ...args]
+    await run(builder ?? PYTHONS[0]!, all, { cwd: checkout })
   }
 
-  it('returns each value as it was written', () => unittest('Values'))
+  async function install(name: string, source: string): Promise<string> {
+    await pip('install', '--no-compile', '--target', join(directory, name), source)
+    return join(directory, name)
+  }
 
-  it('uses TLS with a certificate or a login', () => unittest('Security'))
-
-  it('applies a write once through lost, delayed and failed attempts', () => unittest('Faults'))
-
-  it("loses no transfer or merge of forked workers through a leader's kill", async () => {
-    const leader = await unittest('Workers')
-    assert.equal((await leader.process!.exit()).signal, 'SIGKILL')
+  before(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'ringkv-python-'))
+    checkout = join(directory, 'checkout')
+    const filter = (path: string): boolean => !/\/(build|__pycache__|.*\.egg-info)$/.test(path)
+    for (const path of ['clients', 'LICENSE', 'NOTICE']) {
+      const options = { recursive: true, verbatimSymlinks: true, filter }
+      cpSync(join(ROOT, path), join(checkout, path), options)
+    }
+    const commit = 'git init -q && git add . && git -c user.name=test -c user.email= commit -qm a'
+    await run('sh', ['-c', commit], { cwd: checkout })
+    await pip('wheel', './clients/python')
+    installed = await install('wheel', WHEEL)
   })
+
+  after(() => rmSync(directory, { recursive: true }))
+
+  it('installs whole and without dependencies from a wheel, a directory and a git URL', async () => {
+    const sources = readdirSync(join(checkout, 'clients/python/ringkv'))
+    assert.ok(sources.includes('py.typed'))
+    for (const target of [
+      installed,
+      await install('directory', './clients/python'),
+      await install('git', `git+file://${checkout}#subdirectory=clients/python`),
+    ]) {
+      assert.deepEqual(readdirSync(join(target, 'ringkv')), sources)
+      const metadata = readFileSync(join(target, `ringkv-${VERSION}.dist-info/METADATA`), 'utf8')
+      assert.doesNotMatch(metadata, /^Requires-Dist/m)
+      assert.match(metadata, /^License-File: LICENSE/m)
+    }
+  })
+
+  for (const python of PYTHONS) {
+    describe(`on ${python}`, () => {
+      let secure: SecureCluster
+
+      before(async () => {
+        secure = await SecureCluster.start({ shards: 4, api: true })
+        await secure.kvctl(['role', 'add', 'notes'])
+        await secure.kvctl(['role', 'grant', 'notes', 'read', 'write', '--prefix', 'note:'])
+        await secure.kvctl(['user', 'add', 'ada', '--role', 'notes', '--password'], `${PASSWORD}\n`)
+        const kv = await secure.cluster.connect()
+        await kv.defineCollection('pages', { prefix: 'page:', indexes: { n: ['/n'] } })
+        await kv.defineCollection('issues', {
+          prefix: 'issue:',
+          indexes: { open: ['/state', '/votes'] },
+        })
+      })
+
+      after(() => secure.destroy())
+
+      /** The client's first node is the one that leads the most shards. */
+      async function unittest(...names: string[]) {
+        const { cluster, certificates } = secure
+        const shards = await cluster.listShards()
+        const led = (id: number) => shards.filter(({ leader }) => leader === id).length
+        const nodes = [...cluster.nodes].sort((a, b) => led(b.id) - led(a.id))
+        const facts = {
+          ...certificates.files('client-admin'),
+          node: certificates.files('node-127.0.0.1'),
+          urls: nodes.map(({ id }) => `https://127.0.0.1:${cluster.apiPorts[id - 1]}`),
+          leaderPid: nodes[0]!.process!.pid,
+          password: PASSWORD,
+        }
+        const env = {
+          PATH: process.env['PATH'],
+          PYTHONPATH: `${installed}:${TESTS}`,
+          CLUSTER: JSON.stringify(facts),
+        }
+        const args = ['-S', '-B', '-W', 'ignore::ResourceWarning', '-m', 'unittest', ...names]
+        const { stderr } = await run(python, args, { cwd: directory, env, timeout: 170_000 })
+        assert.match(stderr, /^Ran [1-9]/m)
+        return nodes[0]!
+      }
+
+      it('returns each value as it was written', () => unittest('values_test.Values'))
+
+      it('reads what the SDK wrote, and writes what the SDK reads as equal', async () => {
+        const kv = await secure.cluster.connect()
+        const all = samples()
+        await Promise.all(
+          all.map(({ key, type, value }) =>
+            kv.put(key, type === 'json' ? json(value) : (value as string)),
+          ),
+        )
+        writeFileSync(join(directory, 'samples.txt'), pythonOf(all))
+        await unittest('values_test.Exchange')
+        for (const { key, type, value } of all) {
+          const copy = Buffer.concat([Buffer.from('py:'), key])
+          const [original, written] = [await kv.get(key), await kv.get(copy)]
+          assert.deepEqual(written!.value, original!.value)
+          assert.deepEqual(type === 'json' ? await kv.getJson(copy) : written!.value, value)
+        }
+      })
+
+      it('offers each data route with its options', () => unittest('routes_test', 'openapi_test'))
+
+      it('runs the examples of the guide', () => unittest('guide_test'))
+
+      it('runs programs of earlier releases', () => unittest('earlier_releases_test'))
+
+      it('uses TLS with a certificate or a login', () => unittest('security_test'))
+
+      it('keeps deadlines, waits for slow links and shares logins', () =>
+        unittest('transport_test'))
+
+      it('applies a write once through lost, delayed and failed attempts', () =>
+        unittest('faults_test'))
+
+      it("loses no transfer or merge of forked workers through a leader's kill", async () => {
+        const leader = await unittest('workers_test')
+        assert.equal((await leader.process!.exit()).signal, 'SIGKILL')
+      })
+    })
+  }
 })

@@ -1,0 +1,468 @@
+"""One method for each data route of docs/reference/http.md.
+
+A keyword is the route's parameter of the same name, in snake case. The node validates it.
+"""
+
+from __future__ import annotations
+
+import copy
+import itertools
+import re
+import ssl
+import urllib.parse
+import warnings
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any, Literal, TypeVar
+
+from . import values
+from .connection import Headers, Request
+from .errors import RingKvWarning
+from .login import Login, Path, TlsFiles
+from .operations import TIMEOUT_S_MAX, OperationIds, Write, apply_once
+from .results import ConflictLog, History, Row, conflict_of, row_of
+from .transport import Transport, json_request
+from .values import Json, Key, ValueType
+from .watch import changes_of, follow
+
+Consistency = Literal["strict", "snapshot", "stale"]
+Policy = Literal["auto", "lww", "abort", "text"]
+_Client = TypeVar("_Client", bound="RingKv")
+
+# The default time limit of a call, with all its attempts.
+TIMEOUT_S = 30
+_PAGE_ROWS = 1000
+_READS = ("get", "length", "range")
+_KEY_PARAMETERS = ("key", "prefix", "start", "end", "after", "partition", "partition_of")
+_JSON_PARAMETERS = ("equals", "gt", "gte", "lt", "lte")
+
+
+class RingKv:
+    """A client that threads and forked processes may share.
+
+    For https URLs, give either the paths of PEM files or a `tls` context. Only a client without
+    such a context can be pickled. `timeout` limits each call, in seconds.
+    """
+
+    _key_bytes = staticmethod(values.key_bytes)
+
+    def __init__(
+        self,
+        urls: Iterable[str],
+        keyspace: str = "default",
+        *,
+        tls: ssl.SSLContext | None = None,
+        ca_file: Path | None = None,
+        cert_file: Path | None = None,
+        key_file: Path | None = None,
+        user: str | None = None,
+        password: str | None = None,
+        timeout: float | None = None,
+    ) -> None:
+        has_files = (ca_file, cert_file, key_file) != (None, None, None)
+        if has_files and tls is not None:
+            raise ValueError("give either tls or the paths of files")
+        if (user is None) != (password is None):
+            raise ValueError("give both user and password, or neither")
+        if timeout is not None and not 0 < timeout <= TIMEOUT_S_MAX:
+            raise ValueError(f"timeout must be above 0 and at most {TIMEOUT_S_MAX} seconds")
+        self.base = f"/v1/keyspaces/{urllib.parse.quote(keyspace, safe='')}"
+        self.timeout = TIMEOUT_S if timeout is None else timeout
+        self._ids = OperationIds()
+        self._transport = Transport(
+            [urls] if isinstance(urls, str) else list(urls),
+            TlsFiles(ca_file, cert_file, key_file) if has_files else tls,
+            None if user is None or password is None else Login(user, password),
+        )
+
+    @property
+    def urls(self) -> list[str]:
+        """The nodes, in the order in which the next call tries them."""
+        return self._transport.urls
+
+    @urls.setter
+    def urls(self, urls: list[str]) -> None:
+        self._transport.urls = urls
+
+    def read(
+        self,
+        key: Key,
+        *,
+        at: int | None = None,
+        consistency: Consistency | None = None,
+        max_staleness_ms: int | None = None,
+        min_timestamp: int | None = None,
+    ) -> Row:
+        """Reads a key. If it has no value, the row has no type, but a context for `merge`."""
+        return self._read(
+            key,
+            at=at,
+            consistency=consistency,
+            max_staleness_ms=max_staleness_ms,
+            min_timestamp=min_timestamp,
+        )
+
+    def get(self, key: Key) -> tuple[Any, str]:
+        """Returns a value and its context. The value is None if the key has none."""
+        row = self._read(key)
+        return (values.mark_document(row.value) if row.type == "json" else row.value), row.context
+
+    def put(
+        self,
+        key: Key,
+        value: Any,
+        *,
+        type: ValueType | None = None,
+        ttl_ms: int | None = None,
+        if_match: str | None = None,
+        if_absent: bool = False,
+        actor: str | None = None,
+        operation: Headers | None = None,
+    ) -> Json:
+        """Overwrites a value and its TTL. `type="json"` stores any JSON data as a document."""
+        target = self._key_target("keys", key, ttl_ms=ttl_ms, actor=actor)
+        body = values.serialize(values.encode_value(value, type))
+        headers = {"Content-Type": values.NOTATION_TYPE, **_preconditions(if_match, if_absent)}
+        return self._write_key(key, Request("PUT", target, body, headers), operation)
+
+    def delete(
+        self,
+        key: Key,
+        *,
+        if_match: str | None = None,
+        actor: str | None = None,
+        operation: Headers | None = None,
+    ) -> Json:
+        """Deletes a key."""
+        target = self._key_target("keys", key, actor=actor)
+        request = Request("DELETE", target, headers=_preconditions(if_match, False))
+        return self._write_key(key, request, operation)
+
+    def patch(
+        self,
+        key: Key,
+        patch: Json | Sequence[Json],
+        *,
+        if_exists: bool = False,
+        if_match: str | None = None,
+        if_absent: bool = False,
+        actor: str | None = None,
+        operation: Headers | None = None,
+    ) -> Json:
+        """Changes parts of a document. A dict is a JSON Merge Patch, and a list a JSON Patch."""
+        if not isinstance(patch, (dict, list, tuple)):
+            raise TypeError(f"a patch must be a dict or a list, not {type(patch).__name__}")
+        kind = "merge-patch" if isinstance(patch, dict) else "json-patch"
+        target = self._key_target("keys", key, if_exists=if_exists, actor=actor)
+        headers = {
+            "Content-Type": f"application/{kind}+json",
+            **_preconditions(if_match, if_absent),
+        }
+        request = Request("PATCH", target, values.serialize(patch), headers)
+        return self._write_key(key, request, operation)
+
+    def merge(
+        self,
+        key: Key,
+        context: str,
+        document: Any,
+        rules: Mapping[str, str] | None = None,
+        operation: Headers | None = None,
+        *,
+        type: ValueType = "json",
+        ttl_ms: int | None = None,
+        on_conflict: Policy | None = None,
+        actor: str | None = None,
+    ) -> Json:
+        """Writes a value that is based on a read. Without `ttl_ms`, it never expires."""
+        body = {
+            "context": context,
+            "value": values.encode_value(document, type),
+            "merge": dict(rules or {}) if rules or type == "json" else None,
+            "onConflict": on_conflict,
+            "ttlMs": ttl_ms,
+        }
+        given = {name: member for name, member in body.items() if member is not None}
+        request = json_request(self._key_target("merge", key, actor=actor), given)
+        return self._write_key(key, request, operation)
+
+    def transact(self, transaction: Mapping[str, Any], operation: Headers | None = None) -> Json:
+        """Runs a one-shot transaction. It is repeated if it loses to another one."""
+        body = dict(transaction)
+        steps: list[Json] = []
+        for name in ("if", "then", "else"):
+            if isinstance(body.get(name), (list, tuple)):
+                body[name] = [values.encode_step(step, self._key_bytes) for step in body[name]]
+                steps += [step for step in body[name] if isinstance(step, dict)]
+        keys: list[Json] = [
+            {name: it[name] for name in ("keyspace", "key") if name in it} for it in steps
+        ]
+        may_write = any(step.get("op", "get") not in _READS for step in steps)
+        target = self._target("txn")
+        write = Write(
+            json_request(target, body),
+            keys if may_write else [],
+            self._target("resolve"),
+            on_retry=lambda: json_request(target, {**body, "lock": True}),
+        )
+        response = self._write(write, operation)
+        if response["results"] is not None:
+            response["results"] = [values.decode_result(each) for each in response["results"]]
+        return response
+
+    def scan(
+        self,
+        prefix: Key | None = None,
+        *,
+        collection: str | None = None,
+        start: Key | None = None,
+        end: Key | None = None,
+        after: Key | None = None,
+        partition: Key | None = None,
+        partition_of: Key | None = None,
+        reverse: bool = False,
+        keys_only: bool = False,
+        limit: int | None = None,
+        page_size: int = _PAGE_ROWS,
+        at: int | None = None,
+        consistency: Consistency | None = None,
+        max_staleness_ms: int | None = None,
+        min_timestamp: int | None = None,
+    ) -> Iterator[Row]:
+        """Yields at most `limit` rows of one snapshot, in key order."""
+        return self._rows(
+            "scan",
+            limit,
+            page_size,
+            prefix=prefix,
+            collection=collection,
+            start=start,
+            end=end,
+            after=after,
+            partition=partition,
+            partition_of=partition_of,
+            reverse=reverse,
+            keys_only=keys_only,
+            at=at,
+            consistency=consistency,
+            max_staleness_ms=max_staleness_ms,
+            min_timestamp=min_timestamp,
+        )
+
+    def query(
+        self,
+        collection: str,
+        index: str,
+        *,
+        equals: Sequence[Any] | None = None,
+        gt: Any = None,
+        gte: Any = None,
+        lt: Any = None,
+        lte: Any = None,
+        starts_with: str | None = None,
+        partition: Key | None = None,
+        reverse: bool = False,
+        keys_only: bool = False,
+        limit: int | None = None,
+        page_size: int = _PAGE_ROWS,
+        min_timestamp: int | None = None,
+    ) -> Iterator[Row]:
+        """Yields at most `limit` documents of a collection, in the order of an index."""
+        return self._rows(
+            "query",
+            limit,
+            page_size,
+            collection=collection,
+            index=index,
+            equals=equals,
+            gt=gt,
+            gte=gte,
+            lt=lt,
+            lte=lte,
+            starts_with=starts_with,
+            partition=partition,
+            reverse=reverse,
+            keys_only=keys_only,
+            min_timestamp=min_timestamp,
+        )
+
+    def count(
+        self,
+        prefix: Key | None = None,
+        *,
+        collection: str | None = None,
+        index: str | None = None,
+        equals: Sequence[Any] | None = None,
+        gt: Any = None,
+        gte: Any = None,
+        lt: Any = None,
+        lte: Any = None,
+        starts_with: str | None = None,
+        partition: Key | None = None,
+        limit: int | None = None,
+        min_timestamp: int | None = None,
+    ) -> int:
+        """Counts the keys of a prefix or collection, or the documents that a query selects."""
+        target = self._target(
+            "count",
+            prefix=prefix,
+            collection=collection,
+            index=index,
+            equals=equals,
+            gt=gt,
+            gte=gte,
+            lt=lt,
+            lte=lte,
+            starts_with=starts_with,
+            partition=partition,
+            limit=limit,
+            min_timestamp=min_timestamp,
+        )
+        return int(self._fetch(target)["count"])
+
+    def history(self, key: Key, *, limit: int | None = None, at: int | None = None) -> History:
+        """Returns the retained versions of a key."""
+        found = self._fetch(self._key_target("history", key, limit=limit, at=at))
+        return History([row_of(row) for row in found["rows"]], found["complete"])
+
+    def conflicts(
+        self, key: Key, *, limit: int | None = None, at: int | None = None
+    ) -> ConflictLog:
+        """Returns the recent conflicts of a key."""
+        found = self._fetch(self._key_target("conflicts", key, limit=limit, at=at))
+        return ConflictLog([conflict_of(each) for each in found["conflicts"]], found["since"])
+
+    def watch(
+        self,
+        prefix: Key | None = None,
+        after: int | None = None,
+        *,
+        key: Key | None = None,
+        collection: str | None = None,
+        start: Key | None = None,
+        end: Key | None = None,
+        partition: Key | None = None,
+        partition_of: Key | None = None,
+        initial: bool = False,
+        token: str | None = None,
+        progress_interval_ms: int | None = None,
+        all_events: bool = False,
+    ) -> Iterator[Json]:
+        """Yields the changes after a timestamp or token, or from now on, at least once.
+
+        With `all_events` it also yields `progress` and `synced` events. Each item then has its
+        name as `event`, and a `token` if a watch can resume after it.
+        """
+        target = self._target(
+            "watch",
+            prefix=prefix,
+            from_=after,
+            key=key,
+            collection=collection,
+            start=start,
+            end=end,
+            partition=partition,
+            partition_of=partition_of,
+            initial=initial,
+            token=token,
+            progress_interval_ms=progress_interval_ms,
+        )
+        events = follow(self._transport, target, self.timeout)
+        if after is None and token is None and not initial:
+            # "Now" is the time of this call, not of the first iteration.
+            events = (event for event in itertools.chain([next(events)], events))
+        return events if all_events else changes_of(events)
+
+    def new_operation(self) -> Headers:
+        """An id under which one write takes effect once, however often it is sent."""
+        with self._transport.call(self.timeout) as call:
+            return self._ids.single(call)
+
+    def close(self) -> None:
+        """Closes the idle connections. A later call opens a new one."""
+        self._transport.close()
+
+    def __enter__(self: _Client) -> _Client:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def __getstate__(self) -> Json:
+        """A copy has its own list of nodes."""
+        return {**self.__dict__, "_transport": copy.copy(self._transport)}
+
+    def _read(self, key: Key, **parameters: Any) -> Row:
+        request = Request("GET", self._key_target("keys", key, **parameters))
+        with self._transport.call(self.timeout) as call:
+            response, body = call.send(request, accepted="NOT_FOUND")
+        headers = response.headers
+        is_found = response.status == 200
+        value, kind = (
+            values.decode_body(headers.get_content_type(), body) if is_found else (None, None)
+        )
+        return Row(
+            values.decode_value(values.encode_key(self._key_bytes(key)))[0],
+            value,
+            kind,
+            context=headers.get("RingKV-Context", ""),
+            timestamp=int(headers.get("RingKV-Timestamp", 0)) or None,
+            expiry=int(headers.get("RingKV-Expiry", 0)) or None,
+        )
+
+    def _rows(
+        self, route: str, limit: int | None, page_size: int, **parameters: Any
+    ) -> Iterator[Row]:
+        cursor = None
+        while limit != 0:
+            size = page_size if limit is None else min(page_size, limit)
+            page = self._fetch(self._target(route, **parameters, limit=size, cursor=cursor))
+            yield from map(row_of, page["rows"])
+            if (cursor := page["cursor"]) is None:
+                return
+            if limit is not None:
+                limit -= len(page["rows"])
+
+    def _fetch(self, target: str) -> Json:
+        with self._transport.call(self.timeout) as call:
+            found: Json = values.parse(call.send(Request("GET", target))[1])
+        for warning in found.get("warnings", []):
+            warnings.warn(warning, RingKvWarning, stacklevel=3)
+        return found
+
+    def _write_key(self, key: Key, request: Request, operation: Headers | None) -> Json:
+        keys = [{"key": values.encode_key(self._key_bytes(key))}]
+        write = Write(request, keys, self._target("resolve"))
+        return values.decode_result(self._write(write, operation))
+
+    def _write(self, write: Write, operation: Headers | None) -> Json:
+        with self._transport.call(self.timeout) as call:
+            if operation:
+                return apply_once(call, write, operation)
+            with self._ids.next(call) as operation:
+                return apply_once(call, write, operation)
+
+    def _key_target(self, route: str, key: Key, **parameters: Any) -> str:
+        """Unlike an optional parameter, this key is refused if it is None."""
+        return self._target(route, key=self._key_bytes(key), **parameters)
+
+    def _target(self, route: str, **parameters: Any) -> str:
+        """Keys go into the query, because proxies rewrite paths. None is an absent parameter."""
+        query = {}
+        for name, given in parameters.items():
+            if given is None:
+                continue
+            if name in _KEY_PARAMETERS:
+                text = self._key_bytes(given)
+            elif name in _JSON_PARAMETERS or isinstance(given, int):
+                text = values.serialize(given)
+            else:
+                text = str.encode(given if isinstance(given, str) else str(given))
+            query[re.sub("_(.?)", lambda match: match[1].upper(), name)] = text
+        return f"{self.base}/{route}?{urllib.parse.urlencode(query)}".rstrip("?")
+
+
+def _preconditions(if_match: str | None, if_absent: bool) -> Headers:
+    headers = {"If-None-Match": "*"} if if_absent else {}
+    if if_match is not None:
+        headers["If-Match"] = "*" if if_match == "*" else f'"{if_match}"'
+    return headers

@@ -1,0 +1,110 @@
+"""What reads return. Values are plain data, and times are microseconds since 1970."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Any
+
+from .values import Json, Key, ValueType, decode_value
+
+
+@dataclass(frozen=True)
+class Row:
+    """A version of a key. `type` is None if it has no value, or if only keys were requested."""
+
+    key: Key
+    value: Any
+    type: ValueType | None
+    context: str
+    timestamp: int | None = None
+    expiry: int | None = None
+    author: str | None = None
+    # Only in a history: the vector clock, and the counter up to which its entries were pruned.
+    clock: dict[str, int] | None = None
+    clock_dropped: int | None = None
+
+
+@dataclass(frozen=True)
+class History:
+    """Versions, newest first. It is `complete` if no older one is retained."""
+
+    rows: list[Row]
+    complete: bool
+
+
+@dataclass(frozen=True)
+class Side:
+    """One version in a conflict. If it is `truncated`, the node has cut or omitted its value."""
+
+    value: Any
+    type: ValueType | None
+    timestamp: int
+    author: str | None
+    clock: dict[str, int]
+    clock_dropped: int | None
+    truncated: bool
+
+
+@dataclass(frozen=True)
+class Conflict:
+    """A write (`mine`) that started from `base` and met `theirs`."""
+
+    key: Key
+    reason: str
+    base: Side | None
+    theirs: Side | None
+    mine: Side | None
+    # Only the conflict log has these three.
+    at: int | None
+    outcome: str | None
+    merged: Side | None
+    # The conflict as the node sent it, with members such as `relation` and `fields`.
+    details: Json = field(repr=False)
+
+
+@dataclass(frozen=True)
+class ConflictLog:
+    """Conflicts, newest first. The log of the key's shard starts at `since`."""
+
+    conflicts: list[Conflict]
+    since: int
+
+
+def row_of(row: Json) -> Row:
+    return Row(
+        decode_value(row["key"])[0],
+        *decode_value(row.get("value")),
+        context=row.get("context", ""),
+        timestamp=row["timestamp"],
+        expiry=row.get("expiry"),
+        author=row.get("author"),
+        clock=row.get("clock"),
+        clock_dropped=row.get("clockDropped"),
+    )
+
+
+def conflict_of(conflict: Json) -> Conflict:
+    return Conflict(
+        key=decode_value(conflict["key"])[0],
+        reason=conflict["reason"],
+        base=_side_of(conflict.get("base")),
+        theirs=_side_of(conflict.get("theirs")),
+        mine=_side_of(conflict.get("mine")),
+        at=conflict.get("at"),
+        outcome=conflict.get("outcome"),
+        merged=_side_of(conflict.get("merged")),
+        details=conflict,
+    )
+
+
+def _side_of(side: Json | None) -> Side | None:
+    if side is None:
+        return None
+    return Side(
+        *decode_value(side.get("value")),
+        timestamp=side["timestamp"],
+        author=side.get("author"),
+        clock=side["clock"],
+        clock_dropped=side.get("clockDropped"),
+        truncated=side["truncated"],
+    )

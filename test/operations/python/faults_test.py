@@ -1,0 +1,77 @@
+"""A write takes effect once, whatever happens to its attempts."""
+
+import copy
+import pickle
+import socket
+import unittest
+
+from ringkv import RingKv, RingKvError
+from support import BAD_GATEWAY, RETRY, URLS, add, admin, lose_response, problem, put, relay
+
+
+class Faults(unittest.TestCase):
+    def test_a_silent_node_is_left(self):
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            kv = admin([f"https://127.0.0.1:{silent.getsockname()[1]}", *URLS])
+            kv.transact(add(5, "silent"))
+        self.assertEqual(kv.get("silent")[0], 5)
+
+    def test_a_write_counts_once_whatever_its_attempts_return(self):
+        cases = [
+            [lose_response],
+            [lambda forward: forward() and BAD_GATEWAY],
+            [lambda _: RETRY, lambda _: RETRY],
+            [lose_response, lambda _: RETRY],
+            [lambda _: RETRY, lose_response],
+        ]
+        for at, faults in enumerate(cases):
+            keys = [f"once:{at}:{each}" for each in range(4)]
+            with relay("/txn", *faults) as url:
+                kv = RingKv([url])
+                operation = kv.new_operation()
+                for _ in range(2):
+                    kv.transact(add(5, *keys), operation)
+                    kv.transact(put("between", 1))
+                self.assertEqual([kv.get(key)[0] for key in keys], [5] * 4, at)
+
+    def test_a_delayed_copy_has_no_effect_after_the_call_has_ended(self):
+        for key, error in [("late:a", RETRY), ("late:b", problem(507, "DISK_FULL", "no"))]:
+            delayed = []
+            with relay("/txn", delayed.append, lambda _, error=error: error) as url:
+                kv = RingKv([url])
+                if error is RETRY:
+                    kv.transact(add(5, key))
+                else:
+                    self.assertRaisesRegex(RingKvError, "^DISK_FULL", kv.transact, add(5, key))
+                delayed[0]()
+                self.assertEqual(kv.get(key)[0], 5 if error is RETRY else None)
+
+    def test_an_unknown_outcome_can_be_repeated_in_another_process(self):
+        denied = problem(403, "PERMISSION_DENIED", "no")
+        with relay("/merge", lose_response, lambda _: denied) as url:
+            kv = RingKv([url])
+            write = ("unknown", kv.get("unknown")[1], {"n": 5}, {"/n": "counter"})
+            with self.assertRaisesRegex(RingKvError, "^OUTCOME_UNKNOWN") as raised:
+                kv.merge(*write)
+            kv.transact(put("unknown", {"n": 6}))
+        admin().merge(*write, pickle.loads(pickle.dumps(raised.exception)).operation)
+        self.assertEqual(admin().get("unknown")[0], {"n": 6})
+
+    def test_a_copy_of_a_client_has_its_own_ids(self):
+        kv = admin()
+        kv.transact(add(5, "copied"))
+        for each in [copy.copy(kv), copy.copy(kv), kv]:
+            each.transact(add(5, "copied"))
+        self.assertEqual(kv.get("copied")[0], 20)
+
+    def test_a_conditional_write_whose_response_is_lost_does_not_conflict_with_itself(self):
+        with relay("/keys", lose_response) as url:
+            RingKv([url]).put("own", {"n": 1}, if_absent=True)
+        increment = [{"op": "increment", "path": "/n", "value": 1}]
+        with relay("/keys", lose_response) as url:
+            RingKv([url]).patch("own", increment, if_match=admin().read("own").context)
+        with relay("/keys", lambda _: RETRY, lose_response) as url:
+            RingKv([url]).delete("own", if_match=admin().read("own").context)
+        self.assertEqual(
+            [it.value for it in admin().history("own").rows], [None, {"n": 2}, {"n": 1}]
+        )

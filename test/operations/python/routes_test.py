@@ -1,0 +1,118 @@
+"""What each method does with its options, and what it returns."""
+
+import dataclasses
+import pickle
+import unittest
+
+from ringkv import ConflictError, RingKvError, RingKvWarning
+from support import admin
+
+HOUR_MS = 3_600_000
+
+
+class Routes(unittest.TestCase):
+    def setUp(self):
+        self.kv = admin()
+        self.addCleanup(self.kv.close)
+
+    def test_a_read_has_the_expiry_that_a_write_gave(self):
+        kv = self.kv
+        missing = kv.read("ttl")
+        self.assertEqual((missing.value, missing.type, missing.timestamp), (None, None, None))
+        first = kv.put("ttl", {"page": 1}, ttl_ms=HOUR_MS)["timestamp"]
+        row = kv.read("ttl")
+        self.assertAlmostEqual(row.expiry, first + HOUR_MS * 1000, delta=120e6)
+        self.assertRaises(dataclasses.FrozenInstanceError, setattr, row, "value", 1)
+        second = kv.merge("ttl", row.context, {"page": 2}, ttl_ms=2 * HOUR_MS)["timestamp"]
+        self.assertAlmostEqual(kv.read("ttl").expiry, second + 2 * HOUR_MS * 1000, delta=120e6)
+        kv.merge("ttl", kv.read("ttl").context, {"page": 3})
+        self.assertIsNone(kv.read("ttl").expiry)
+        self.assertEqual(kv.read("ttl", at=first), row)
+
+    def test_a_false_precondition_changes_nothing(self):
+        kv = self.kv
+        self.assertRaises(ConflictError, kv.put, "guarded", {}, if_match="*")
+        self.assertRaisesRegex(RingKvError, "NOT_FOUND", kv.patch, "guarded", {}, if_exists=True)
+        old = kv.put("guarded", {"n": 1}, if_absent=True)["context"]
+        patched = kv.patch("guarded", {"m": 2}, if_match=old)
+        self.assertEqual(patched["value"], {"json": {"n": 1, "m": 2}})
+        self.assertRaises(ConflictError, kv.put, "guarded", {}, if_absent=True)
+        for stale in [old, ""]:
+            self.assertRaises(ConflictError, kv.put, "guarded", {}, if_match=stale)
+            self.assertRaises(ConflictError, kv.delete, "guarded", if_match=stale)
+        kv.delete("guarded", if_match=patched["context"])
+        self.assertIsNone(kv.read("guarded").type)
+
+    def test_a_rejected_merge_has_its_three_sides(self):
+        kv = self.kv
+        context = kv.put("stock", {"left": 10})["context"]
+        kv.merge("stock", context, {"left": 9}, actor="ada")
+        with self.assertRaises(ConflictError) as raised:
+            kv.merge("stock", context, {"left": 8}, actor="bob")
+        error = pickle.loads(pickle.dumps(raised.exception))
+        for sides in [error, kv.conflicts("stock").conflicts[0]]:
+            found = [side.value["left"] for side in (sides.base, sides.theirs, sides.mine)]
+            self.assertEqual(found, [10, 9, 8])
+        self.assertEqual(
+            kv.merge("stock", context, {"left": 7}, on_conflict="lww")["outcome"], "WON"
+        )
+
+    def test_a_merge_of_another_type_keeps_that_type(self):
+        context = self.kv.put("tags", ["a"])["context"]
+        self.kv.merge("tags", context, ["a", b"b"], type="list")
+        self.assertEqual(
+            self.kv.merge("tags", context, ["c", "a"], type="list")["outcome"], "MERGED"
+        )
+        self.assertCountEqual(self.kv.read("tags").value, ["a", b"b", "c"])
+
+    def test_a_history_has_the_versions_newest_first(self):
+        self.kv.put("versions", 1)
+        self.kv.merge("versions", self.kv.read("versions").context, [2], actor="ada")
+        self.kv.delete("versions")
+        history = self.kv.history("versions")
+        found = [(row.value, row.type) for row in history.rows]
+        self.assertEqual(
+            (found, history.complete), ([(None, None), ([2], "json"), (1, "int")], True)
+        )
+        merged, first = (row.clock for row in history.rows[1:])
+        self.assertEqual([name[0] for name in first], ["@"])
+        self.assertTrue(all(merged[name] >= counter for name, counter in first.items()))
+        self.assertNotEqual(merged, first)
+        self.assertFalse(self.kv.history("versions", limit=1).complete)
+
+    def test_scans_and_queries_continue_across_pages(self):
+        kv, keys = self.kv, [f"page:{at}" for at in range(7)]
+        puts = [{"op": "put", "key": it, "value": {"n": at}} for at, it in enumerate(keys)]
+        written = kv.transact({"then": puts})["timestamp"]
+        for size in [1, 3, 100]:
+            paging = {"page_size": size, "min_timestamp": written}
+            for limit in [None, 0, 3, 4, 9]:
+                scan = kv.scan("page:", limit=limit, **paging)
+                query = kv.query("pages", "n", gte=0, reverse=True, limit=limit, **paging)
+                self.assertEqual([row.key for row in scan], keys[:limit])
+                self.assertEqual([row.key for row in query], keys[::-1][:limit])
+            scan = kv.scan("page:", after="page:1", keys_only=True, **paging)
+            self.assertEqual([(it.key, it.value) for it in scan], [(it, None) for it in keys[2:]])
+        self.assertEqual(kv.count(collection="pages", index="n", lt=2, min_timestamp=written), 2)
+        scan = kv.scan(collection="pages", page_size=2, min_timestamp=written)
+        next(scan)
+        kv.delete(keys[-1])
+        self.assertEqual([row.key for row in scan], keys[1:])
+        with self.assertWarnsRegex(RingKvWarning, "compared as text"):
+            kv.count(collection="pages", index="n", gte="-1h")
+
+    def test_a_watch_starts_at_the_call_with_the_current_rows_or_after_a_token(self):
+        kv = self.kv
+        kv.put("watched", 1)
+        changes = kv.watch(key="watched")
+        events = kv.watch("watched", initial=True, all_events=True)
+        start = []
+        while not start or start[-1]["event"] != "synced":
+            start.append(next(events))
+        self.assertEqual([it["value"] for it in start if it["event"] == "put"], [1])
+        kv.put("watched", 2)
+        resumed = kv.watch("watched", token=start[-1]["token"], initial=True)
+        for watch in [changes, resumed]:
+            self.assertEqual(next(watch)["value"], 2)
+        for watch in [changes, events, resumed]:
+            watch.close()

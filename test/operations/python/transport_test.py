@@ -1,0 +1,189 @@
+"""Deadlines, slow links and shared logins, against stubs whose pace the tests control."""
+
+import contextlib
+import http.server
+import json
+import socket
+import ssl
+import threading
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+from ringkv import NoResponseError, RingKv, RingKvError
+from support import CLUSTER, FORK, problem
+
+OK = (200, {"Content-Type": "text/plain", "RingKV-Time": "1"}, b"{}")
+
+
+@contextlib.contextmanager
+def stub(respond, tls=False):
+    """Yields the URL of a server. `respond` gets the handler, and returns a response or None."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            with contextlib.suppress(OSError):
+                if response := respond(self):
+                    self.send_response(response[0])
+                    for name, value in response[1].items():
+                        self.send_header(name, value)
+                    self.end_headers()
+                    self.wfile.write(response[2])
+
+        do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
+
+        def log_message(self, *_):
+            pass
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        # A small buffer lets the sender see the pace at which the server reads.
+        server.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16384)
+        server.socket.listen(128)
+        if tls:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(CLUSTER["node"]["certificate"], CLUSTER["node"]["key"])
+            server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        try:
+            yield f"{'https' if tls else 'http'}://127.0.0.1:{server.server_port}"
+        finally:
+            server.shutdown()
+
+
+def body_of(request):
+    return request.rfile.read(int(request.headers.get("Content-Length", 0)))
+
+
+def healthy(request):
+    body_of(request)
+    return OK
+
+
+@contextlib.contextmanager
+def silent():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        yield f"http://127.0.0.1:{server.getsockname()[1]}"
+
+
+class Deadlines(unittest.TestCase):
+    def test_a_short_timeout_leaves_time_for_the_last_node(self):
+        with silent() as first, silent() as second, stub(healthy) as url:
+            self.assertEqual(RingKv([first, url], timeout=2).read("a").value, "{}")
+            self.assertEqual(RingKv([first, second, url], timeout=3).put("a", 1), {})
+
+    def test_the_pause_that_one_node_asks_for_leaves_time_for_the_next(self):
+        busy = problem(429, "OVERLOADED", "same-id", retryAfterMs=60_000)
+        with stub(lambda _: busy) as first, stub(healthy) as url:
+            self.assertEqual(RingKv([first, url], timeout=2).read("a").value, "{}")
+            self.assertRaisesRegex(RingKvError, "OVERLOADED", RingKv([first]).read, "a")
+
+    def test_a_response_that_trickles_for_ever_ends_at_the_deadline(self):
+        for start in [b"HTTP/1.1 200 OK\r\nLong: ", b"HTTP/1.1 200 OK\r\n\r\n"]:
+
+            def trickle(request, start=start):
+                request.wfile.write(start)
+                while request.wfile.write(b"x"):
+                    time.sleep(0.05)
+
+            with stub(trickle) as url:
+                self.assertRaises(NoResponseError, RingKv([url], timeout=0.5).read, "a")
+
+
+class Uploads(unittest.TestCase):
+    def upload_slowly(self):
+        """The upload takes 6 s, and the first of three nodes has a share of 5 s."""
+        sizes = []
+
+        def slow(request):
+            size, start = int(request.headers.get("Content-Length", 0)), time.monotonic()
+            sizes.append(size)
+            for at in range(0, size, 10_000):
+                time.sleep(max(0, start + at / 150_000 - time.monotonic()))
+                request.rfile.read(min(10_000, size - at))
+            return OK
+
+        with stub(slow) as url:
+            RingKv([url, f"{url}/b", f"{url}/c"], timeout=15).put("a", "x" * 900_000)
+        self.assertEqual(sizes, [0, 900_002])
+
+    def test_a_slow_upload_stays_with_its_node(self):
+        self.upload_slowly()
+
+    def test_a_slow_upload_stays_with_its_node_if_its_progress_is_invisible(self):
+        with mock.patch("ringkv.connection._NOTSENT_LOWAT", None):
+            self.upload_slowly()
+
+    def test_an_upload_leaves_a_node_that_stops_reading(self):
+        done = threading.Event()
+        with stub(lambda _: done.wait() and None) as stalled, stub(healthy) as url:
+            kv = RingKv([stalled, url], timeout=4)
+            self.assertEqual(kv.put("a", "x" * 900_000, operation={"RingKV-Operation": "a"}), {})
+            done.set()
+
+
+class Logins(unittest.TestCase):
+    THREADS = 16
+
+    def setUp(self):
+        self.logins = 0
+        self.valid = None
+        self.has_arrived, self.may_respond = threading.Event(), threading.Event()
+        stack = contextlib.ExitStack()
+        self.url = stack.enter_context(stub(self.respond, tls=True))
+        self.addCleanup(stack.close)
+        self.addCleanup(self.may_respond.set)
+
+    def respond(self, request):
+        refused = problem(401, "UNAUTHENTICATED", "no")
+        if request.path != "/v1/login":
+            return OK if request.headers["Authorization"] == f"Bearer {self.valid}" else refused
+        self.logins += 1
+        if not self.has_arrived.is_set():
+            self.has_arrived.set()
+            self.may_respond.wait()
+        if json.loads(body_of(request))["password"] != "right":
+            return refused
+        self.valid = "token"
+        return 200, {}, json.dumps({"token": "token", "expiresInMs": 900_000}).encode()
+
+    def client(self, password):
+        return RingKv(self.url, ca_file=CLUSTER["ca"], user="ada", password=password)
+
+    def read_together(self, kv):
+        """No login ends before every thread needs one."""
+        lock, together = kv._transport.login._lock, threading.Barrier(self.THREADS)
+
+        def get(original=lock.get):
+            together.wait(60)
+            return original()
+
+        self.may_respond.set()
+        with mock.patch.object(lock, "get", get), ThreadPoolExecutor(self.THREADS) as pool:
+            calls = [pool.submit(kv.read, "a") for _ in range(self.THREADS)]
+        return {call.exception().code if call.exception() else "read" for call in calls}
+
+    def test_threads_share_a_login_and_its_renewal(self):
+        kv = self.client("right")
+        self.assertEqual((self.read_together(kv), self.logins), ({"read"}, 1))
+        self.valid = None
+        self.assertEqual((self.read_together(kv), self.logins), ({"read"}, 2))
+
+    def test_threads_share_a_refusal_but_a_later_call_tries_again(self):
+        kv = self.client("wrong")
+        self.assertEqual((self.read_together(kv), self.logins), ({"UNAUTHENTICATED"}, 1))
+        self.assertRaisesRegex(RingKvError, "UNAUTHENTICATED", kv.read, "a")
+        self.assertEqual(self.logins, 2)
+
+    def test_a_login_in_progress_holds_up_a_thread_until_its_deadline_and_a_child_not_at_all(self):
+        kv = self.client("right")
+        with mock.patch("ringkv.transport._SILENCE_S", 60), ThreadPoolExecutor(1) as pool:
+            first = pool.submit(kv.read, "a")
+            self.has_arrived.wait()
+            child = FORK.Process(target=kv.read, args=("a",))
+            child.start()
+            child.join()
+            kv.timeout = 0.1
+            self.assertRaisesRegex(NoResponseError, "to the login", kv.read, "a")
+            self.may_respond.set()
+            self.assertEqual((child.exitcode, first.result().value), (0, "{}"))
