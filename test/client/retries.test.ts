@@ -82,15 +82,23 @@ describe('client: one operation id per write', () => {
   })
 
   it('does not treat an unrecorded rejection as the outcome of an earlier send', async () => {
-    const cluster = new FakeCluster(['a:1', 'b:1'])
-    cluster.behaviour = ({ address, reject }) => {
-      if (cluster.arrivals.length === 1) cluster.node(address).crash()
-      else reject('PERMISSION_DENIED', 'no')
+    // A permission may have been revoked, or a size limit lowered, between the two sends.
+    for (const code of [
+      'PERMISSION_DENIED',
+      'KEY_INVALID',
+      'VALUE_TOO_LARGE',
+      'TXN_TOO_LARGE',
+    ] as const) {
+      const cluster = new FakeCluster(['a:1', 'b:1'])
+      cluster.behaviour = ({ address, reject }) => {
+        if (cluster.arrivals.length === 1) cluster.node(address).crash()
+        else reject(code, 'no')
+      }
+      const kv = await cluster.client()
+      const { error } = await outcomeOf(cluster.time, kv.put('k', 'v'))
+      assert.ok(isOutcomeUnknown(error), code)
+      await kv.close()
     }
-    const kv = await cluster.client()
-    const { error } = await outcomeOf(cluster.time, kv.put('k', 'v'))
-    assert.ok(isOutcomeUnknown(error))
-    await kv.close()
   })
 
   it('treats a recorded rejection as final even after a second send', async () => {

@@ -63,7 +63,8 @@ const BACKLOG_WAIT_MS = 700
 
 /**
  * Rejections that a node may issue without consulting the shard's outcome table, and that do not
- * follow from the request's bytes alone. They prove nothing about an earlier send of the write.
+ * follow from the request's bytes alone: a size limit, too, may have been lowered since.
+ * They prove nothing about an earlier send of the write.
  */
 const NOT_FINAL_IF_UNCERTAIN: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNAUTHENTICATED',
@@ -71,6 +72,9 @@ const NOT_FINAL_IF_UNCERTAIN: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'KEYSPACE_UNKNOWN',
   'QUOTA_EXCEEDED',
   'DISK_FULL',
+  'KEY_INVALID',
+  'VALUE_TOO_LARGE',
+  'TXN_TOO_LARGE',
   'CLOCK_AHEAD',
   'UNIMPLEMENTED',
   'INTERNAL',
@@ -84,6 +88,13 @@ export interface DispatcherOptions extends Omit<PoolOptions, 'hello'> {
   readonly clientId: Uint8Array
   /** The cluster that `openSession` is restricted to. */
   readonly cluster?: { readonly id: string | undefined }
+}
+
+/** The timestamps that a client's later reads must not fall behind. Siblings share them. */
+interface Seen {
+  /** The newest timestamp in any response. */
+  newest: number
+  readonly ownWrites: OwnWrites
 }
 
 export class Dispatcher implements CallOwner {
@@ -114,8 +125,7 @@ export class Dispatcher implements CallOwner {
     send: (call, slot, remainingMs) => this.transmit(call, slot, remainingMs),
     reject: (call, { address }) => this.shed(call, `node ${address}`),
   })
-  private newest = 0
-  readonly ownWrites = new OwnWrites()
+  private readonly seen: Seen
   private watches = 0
   private closed = false
   /** Resolves when `close` has ended the sessions. */
@@ -125,7 +135,8 @@ export class Dispatcher implements CallOwner {
   private readonly closeListeners = new Set<() => void>()
   private readonly options: DispatcherOptions
 
-  constructor(options: DispatcherOptions) {
+  constructor(options: DispatcherOptions, seen: Seen = { newest: 0, ownWrites: new OwnWrites() }) {
+    this.seen = seen
     this.clock = options.clock
     this.scheduler = options.scheduler
     this.random = options.random
@@ -164,7 +175,11 @@ export class Dispatcher implements CallOwner {
    * client's writes.
    */
   get newestTimestamp(): number {
-    return this.newest
+    return this.seen.newest
+  }
+
+  get ownWrites(): OwnWrites {
+    return this.seen.ownWrites
   }
 
   /** The newest timestamp of this client's own writes. A read at or above it sees them. */
@@ -223,7 +238,7 @@ export class Dispatcher implements CallOwner {
   /** A dispatcher for the same cluster and user, with its own sessions. It closes with this one. */
   sibling(clientId: Uint8Array): Dispatcher {
     const seeds = [...new Set([...this.openAddresses(), ...this.options.seeds])]
-    const sibling = new Dispatcher({ ...this.options, seeds, clientId })
+    const sibling = new Dispatcher({ ...this.options, seeds, clientId }, this.seen)
     this.onClose(() => {
       this.closing = Promise.all([this.closing, sibling.close()]).then(() => undefined)
     })
@@ -295,7 +310,7 @@ export class Dispatcher implements CallOwner {
     if (error === null || error === undefined) {
       if (call.header !== undefined) this.ids.acknowledge(call.header.id)
       const at = timestampOf(response)
-      this.newest = Math.max(this.newest, at)
+      this.seen.newest = Math.max(this.seen.newest, at)
       if (call.header !== undefined || response.resolve?.timestamp) this.ownWrites.add(call, at)
       this.finish(call, undefined, response)
     } else {

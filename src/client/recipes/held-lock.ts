@@ -97,7 +97,7 @@ export class HeldLock implements AsyncDisposable {
     refuseTransaction(unexpected)
     this.end('was released')
     if (this.isDeleted || this.key.runtime.isClosed) return
-    await this.key.delete(this.holder)
+    await this.key.release(this.holder)
     this.isDeleted = true
   }
 

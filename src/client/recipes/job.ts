@@ -5,7 +5,6 @@
 import { invalid } from '../../base/errors.ts'
 import { printable } from '../../base/printable.ts'
 import { truncated, wellFormed } from '../../base/text.ts'
-import type { Client } from '../api/client.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import {
   checkTransaction,
@@ -25,14 +24,14 @@ import { finishingOf, inOrder, withKeepTime } from './queue-ids.ts'
 import type { Candidate, JobRecord, QueueContext } from './queue-keys.ts'
 import type { Producer } from './queue-producer.ts'
 import { keepReplaced, removeJob } from './queue-replace.ts'
-import { clientForRenewal } from './renewals.ts'
+import { clientForLease, separateClient } from './renewals.ts'
 
 /** The default delay after the first failure, which doubles up to the maximum, in milliseconds. */
 const BACKOFF_MS = 1_000
 const BACKOFF_MS_MAX = 900_000
 /** The most UTF-16 code units of an error that a dead letter keeps. */
 const ERROR_UNITS_MAX = 1_000
-/** The share of the visibility timeout for which an extension may wait for a new session. */
+/** The share of the visibility timeout for which a request may wait for a new session. */
 const DIAL_SHARE = 1 / 6
 
 /** Options of `job.fail`. */
@@ -95,12 +94,8 @@ export class Job<Payload = JsonData> {
     return stepOf(tx, async () => {
       const { context } = this
       if (tx === undefined) {
-        const finishing = await finishingOf(context, this.record)
-        await this.write(
-          context.kv,
-          { op: 'delete', ...context.keys.scope, key: this.key },
-          finishing,
-        )
+        const finishing = await finishingOf(await this.through(clientForLease), this.record)
+        await this.write({ op: 'delete', ...context.keys.scope, key: this.key }, finishing)
       } else {
         checkTransaction(tx)
         await inOrder(context, tx, this.id, () => this.ackIn(tx))
@@ -113,9 +108,7 @@ export class Job<Payload = JsonData> {
   extend(): Promise<void>
   async extend(unexpected?: unknown): Promise<void> {
     refuseTransaction(unexpected)
-    const { kv, keys, runtime, visibilityMs } = this.context
-    const client = await clientForRenewal(kv, runtime, visibilityMs * DIAL_SHARE)
-    return this.write(client, { op: 'put', ...keys.scope, key: this.key, value: this.record })
+    return this.write({ op: 'put', ...this.context.keys.scope, key: this.key, value: this.record })
   }
 
   /**
@@ -126,12 +119,13 @@ export class Job<Payload = JsonData> {
     if (isFailOptions(error)) throw invalid('fail takes an Error or a string first, then options')
     checkOptions(FAIL_KEYS, options)
     checkFlag('retry', options.retry)
-    const { kv, keys, maxAttempts } = this.context
+    const { keys, maxAttempts } = this.context
     const backoffMs = Math.min(BACKOFF_MS * 2 ** (this.record.attempts - 1), BACKOFF_MS_MAX)
     const delayMs = checkRange('delayMs', options.delayMs ?? backoffMs, 0, DELAY_MS_MAX)
     const message = wellFormed(truncated(failureText(error), ERROR_UNITS_MAX))
-    const record = await withKeepTime(this.context, this.record)
-    await kv.transact(async (tx) => {
+    const context = await this.through(separateClient)
+    const record = await withKeepTime(context, this.record)
+    await context.kv.transact(async (tx) => {
       if ((await this.deleteIn(tx)) === 'replaced') return
       if (options.retry !== false && record.attempts < maxAttempts) {
         await this.producer.addIn(tx, record, { delayMs })
@@ -149,8 +143,15 @@ export class Job<Payload = JsonData> {
     return stepOf(transactionOf(options), async () => {
       checkStepOptions(REPLACE_KEYS, options)
       const all = { ...options, id: this.id }
-      await enqueue(this.context, this.producer, payload, all, (tx) => this.removeIn(tx))
+      const context = transactionOf(options) ? this.context : await this.through(separateClient)
+      await enqueue(context, this.producer, payload, all, (tx) => this.removeIn(context, tx))
     })
+  }
+
+  /** The context with a client whose requests do not wait behind the program's other ones. */
+  private async through(choose: typeof clientForLease): Promise<QueueContext> {
+    const { kv, runtime, visibilityMs } = this.context
+    return { ...this.context, kv: await choose(kv, runtime, visibilityMs * DIAL_SHARE) }
   }
 
   private settle(): void {
@@ -168,11 +169,11 @@ export class Job<Payload = JsonData> {
   }
 
   /** Makes room for the job's replacement. */
-  private async removeIn(tx: Transaction): Promise<Candidate> {
-    const record = await withKeepTime(this.context, this.record)
+  private async removeIn(context: QueueContext, tx: Transaction): Promise<Candidate> {
+    const record = await withKeepTime(context, this.record)
     if (await this.leaveSlot(tx)) keepReplaced(this.context, tx, this.record)
     // The acknowledgment has freed the id, which the same transaction may have used again.
-    else if (this.ackedIn.delete(tx)) await removeJob(this.context, tx, this.id)
+    else if (this.ackedIn.delete(tx)) await removeJob(context, tx, this.id)
     else throw this.lost()
     return { key: this.key, timestamp: this.timestamp, record }
   }
@@ -195,10 +196,11 @@ export class Job<Payload = JsonData> {
   }
 
   /** An extension whose response was lost leaves a newer version that is still this delivery. */
-  private async write(kv: Client, operation: AnyOperation, other?: AnyOperation): Promise<void> {
+  private async write(operation: AnyOperation, other?: AnyOperation): Promise<void> {
     const { keys } = this.context
     const slot = { ...keys.scope, key: this.key }
     const then = other === undefined ? [operation] : [operation, other]
+    let { kv } = await this.through(clientForLease)
     for (;;) {
       const compare = [{ ...slot, is: '=', timestamp: this.timestamp } as const]
       const { succeeded, timestamp } = await kv.transactOnce({ compare, then })
@@ -207,6 +209,7 @@ export class Job<Payload = JsonData> {
         if (operation.op === 'put') this.timestamp = timestamp
         return
       }
+      kv = (await this.through(separateClient)).kv
       const entry = await kv.get(this.key, keys.scope)
       if (!this.isOwn(entry)) break
       this.timestamp = entry.timestamp

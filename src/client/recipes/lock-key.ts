@@ -13,11 +13,13 @@ import type { JsonData } from '../wire/documents.ts'
 import type { Entry } from '../wire/entries.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import { optional } from './arguments.ts'
-import { clientForRenewal } from './renewals.ts'
+import { clientForLease } from './renewals.ts'
 import { Runtime, type Scope } from './runtime.ts'
 
 /** The shortest wait for an expiry, in milliseconds, since the node's clock may be behind. */
 const EXPIRY_WAIT_MS_MIN = 50
+/** The share of the TTL for which a release may wait for a new session. */
+const DIAL_SHARE = 1 / 6
 
 /** The value of a held lock. */
 export interface Holder {
@@ -79,13 +81,19 @@ export class LockKey {
 
   /** Restarts the TTL if the key has the value `holder`. It waits for no other request. */
   async renew(holder: Holder, timeoutMs: number): Promise<OneShotResult> {
-    const kv = await clientForRenewal(this.kv, this.runtime, timeoutMs / 2)
+    const kv = await clientForLease(this.kv, this.runtime, timeoutMs / 2)
     return this.replace(holder, holder, { timeoutMs }, kv)
   }
 
-  async delete(holder: Holder): Promise<void> {
+  /** Deletes the key if it has the value `holder`. It waits for no other request. */
+  async release(holder: Holder): Promise<void> {
+    await this.delete(holder, await clientForLease(this.kv, this.runtime, this.ttlMs * DIAL_SHARE))
+  }
+
+  /** Like `release`, but by default it follows the client's earlier requests. */
+  async delete(holder: Holder, kv = this.kv): Promise<void> {
     const then = [{ op: 'delete', key: this.key, ...this.keyspace }] as const
-    await this.kv.transactOnce({ compare: [this.isHeldBy(holder)], then })
+    await kv.transactOnce({ compare: [this.isHeldBy(holder)], then })
   }
 
   async read(signal: AbortSignal | undefined): Promise<Entry<unknown>> {

@@ -1,12 +1,13 @@
 /**
- * Keeps the renewals of leases from waiting behind their own client's requests. Those queue in the
- * client, in the socket and, in the order of their session, on the node, for as long as their
- * timeouts allow. While the client has requests open, renewals therefore use sessions of their own.
+ * Keeps the requests that renew or end a lease from waiting behind their own client's other
+ * requests. Those queue in the client, in the socket and, in the order of their session, on the
+ * node, for as long as their timeouts allow. While the client has requests open, the requests of
+ * leases therefore use sessions of their own.
  */
 import { Client } from '../api/client.ts'
 import type { Runtime } from './runtime.ts'
 
-/** How long after the first dial renewals may wait for their first session, in milliseconds. */
+/** How long after the first dial a request may wait for the first session, in milliseconds. */
 const DIAL_MS = 3_000
 
 type Dispatcher = Client['core']['dispatcher']
@@ -20,16 +21,25 @@ interface Sibling {
 const siblings = new WeakMap<Dispatcher, Sibling>()
 
 /**
- * The client through which to send a renewal of `kv`.
- * @param waitMs how long the renewal can wait for a new session
+ * The client through which to send one request that renews or ends a lease of `kv`.
+ * @param waitMs how long the request can wait for a new session
  */
-export async function clientForRenewal(
+export async function clientForLease(
+  kv: Client,
+  runtime: Runtime,
+  waitMs: number,
+): Promise<Client> {
+  return kv.core.dispatcher.hasRequests ? separateClient(kv, runtime, waitMs) : kv
+}
+
+/** Like `clientForLease`, for a transaction: `kv` may become busy between its requests. */
+export async function separateClient(
   kv: Client,
   runtime: Runtime,
   waitMs: number,
 ): Promise<Client> {
   const { dispatcher: main, defaults } = kv.core
-  if (!main.hasRequests || main.isClosed) return kv
+  if (main.isClosed) return kv
   const { dispatcher, dialed } = siblings.get(main) ?? dial(main, runtime)
   await runtime.race(dialed, runtime.nowMs() + waitMs, undefined)
   // A node may refuse another connection.

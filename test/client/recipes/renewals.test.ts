@@ -1,8 +1,9 @@
 /** Leases outlast a backlog of their own client's writes. */
 import assert from 'node:assert/strict'
+import type { Key } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { Client } from '../../../src/client/api/client.ts'
-import { Lock, WorkQueue } from '../../../src/client/index.ts'
+import { Lock, WorkQueue, type Job } from '../../../src/client/index.ts'
 import { RigCluster } from '../../cluster/rig/rig-cluster.ts'
 import { ClientFactory } from '../../sim/world.ts'
 
@@ -64,6 +65,44 @@ describe('a lease', () => {
     assert.equal(await run(stolen), undefined)
     await run(working)
     assert.deepEqual(errors, [])
+  })
+
+  /** Asserts that `end` needs only a fraction of the time of a backlog that began before it. */
+  async function endsBesideBacklog(end: () => Promise<unknown>): Promise<void> {
+    const backlog = bulkWrite(48, 1_200)
+    await cluster.time.pass(50)
+    const startMs = cluster.time.nowMs
+    await run(end())
+    assert(cluster.time.nowMs - startMs < LEASE_MS, `it took ${cluster.time.nowMs - startMs} ms`)
+    await run(backlog)
+  }
+
+  it('of a lock is released beside a backlog', async () => {
+    const held = await run(new Lock(kv, 'lock', { ttlMs: 10 * LEASE_MS }).acquire())
+    await endsBesideBacklog(() => held.release())
+    assert.notEqual(await run(new Lock(rival, 'lock').tryAcquire()), undefined)
+  })
+
+  for (const [how, end, dead, waiting] of [
+    ['acknowledged', (job: Job) => job.ack(), 0, 0],
+    ['failed', (job: Job) => job.fail('broken', { retry: false }), 1, 0],
+    ['replaced', (job: Job) => job.replace('again'), 0, 1],
+  ] as const) {
+    it(`of a job is ${how} beside a backlog`, async () => {
+      const queue = new WorkQueue(kv, 'jobs', { visibilityTimeoutMs: LEASE_MS })
+      await run(queue.enqueue('import', { id: 'nightly' }))
+      const job = (await run(queue.receive({ waitMs: 1_000 })))!
+      await endsBesideBacklog(() => end(job))
+      const count = await run(queue.count())
+      assert.deepEqual([count.active, count.dead, count.waiting], [0, dead, waiting])
+    })
+  }
+
+  it('ends with a write that the later reads of its client must see', () => {
+    const { dispatcher } = kv.core
+    const sibling = dispatcher.sibling(new Uint8Array(16).fill(7))
+    sibling.ownWrites.add({ request: {}, key: 'lock' as Key, keys: undefined }, 2 ** 52)
+    assert.equal(dispatcher.newestWriteTimestamp, 2 ** 52)
   })
 
   it('needs another session only beside other requests, and that ends with the client', async () => {

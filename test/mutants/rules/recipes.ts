@@ -20,6 +20,14 @@ export const RECIPES: MutantGroup = {
       caughtBy: { ...LOCK, sim: FENCING },
     },
     {
+      name: 'lock-release-waits-for-backlog',
+      rule: "a release does not wait behind its client's other requests",
+      where: 'src/client/recipes/held-lock.ts',
+      find: 'this.key.release(this.holder)',
+      put: 'this.key.delete(this.holder)',
+      caughtBy: { tests: ['test/client/recipes/renewals.test.ts'] },
+    },
+    {
       name: 'lock-guard-trusts-the-signal',
       rule: 'a guarded transaction reads the lock',
       where: 'src/client/recipes/held-lock.ts',
