@@ -96,14 +96,9 @@ export class OperationIds {
     this.seriesOf(id).acknowledge(id.sequence)
   }
 
-  /** Records that the outcome is unknown. The id stays open until it is resolved or expires. */
+  /** Records that the outcome is unknown. The id stays open until it is acknowledged or expires. */
   markUnknown(id: SentId): void {
     this.seriesOf(id).markUnknown(this.operationId(id))
-  }
-
-  /** Records that an unknown outcome was resolved later. Ignores ids of other clients. */
-  resolved({ client, sequence }: OperationId): void {
-    this.all.find((series) => series.client === client)?.acknowledge(sequence)
   }
 
   operationId(id: SentId): OperationId {

@@ -53,7 +53,7 @@ describe('series of operation ids', () => {
     return count === 1 ? id : write(ids, count - 1)
   }
 
-  it('switch after an unknown outcome, and switch back when it is resolved', () => {
+  it('switch after an unknown outcome, and switch back when it is acknowledged', () => {
     const { ids } = make()
     const unresolved = ids.mint(1000)
     ids.markUnknown(unresolved)
@@ -62,7 +62,7 @@ describe('series of operation ids', () => {
     assert.equal(Buffer.from(later.client!).toString('hex'), ids.operationId(later).client)
     assert.equal(ids.lowWater(later), later.sequence + 1)
     assert.equal(ids.lowWater(unresolved), unresolved.sequence)
-    ids.resolved(ids.operationId(unresolved))
+    ids.acknowledge(unresolved)
     const back = write(ids, 100)
     assert.equal(back.client, null)
     assert.equal(ids.lowWater(back), back.sequence + 1)
@@ -107,13 +107,5 @@ describe('series of operation ids', () => {
     assert.equal(seen.size, 20_000)
     assert.equal(new Set(open.map((id) => ids.operationId(id).client)).size, 256)
     for (const id of open) assert.ok(ids.lowWater(id) <= id.sequence)
-  })
-
-  it('ignore the resolution of an id that they did not issue', () => {
-    const { ids } = make()
-    const open = ids.mint(1000)
-    ids.resolved({ ...ids.operationId(open), client: 'f'.repeat(32) })
-    ids.resolved({ ...ids.operationId(open), sequence: open.sequence + 1024 })
-    assert.equal(ids.lowWater(open), open.sequence)
   })
 })

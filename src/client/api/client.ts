@@ -788,9 +788,8 @@ export class Client implements AsyncDisposable {
   async resolve(operation: UnresolvedOperation, options: CallOptions = {}): Promise<Resolution> {
     OPTIONS.call.warn(options)
     const deadlineMs = this.core.deadline(options)
-    const resolution = await resolveOperation(this.core, operation, deadlineMs, options.signal)
-    this.core.dispatcher.ids.resolved(operation.id)
-    return resolution
+    // The id stays unacknowledged until it expires, so that any client can resolve it again.
+    return resolveOperation(this.core, operation, deadlineMs, options.signal)
   }
 
   // ---- lifecycle --------------------------------------------------------------------------------

@@ -43,6 +43,21 @@ describe('a busy client with an unknown outcome', () => {
 
   afterEach(() => cluster.assertHealthy())
 
+  it('resolves it alike for 30 s after its timeout, whatever the client does meanwhile', async () => {
+    const doubts = await Promise.all(['first', 'second'].map(abortedPut))
+    const other = await sdk.connect('other')
+    const resolveAll = (client: Client) =>
+      cluster.waitFor(Promise.all(doubts.map((doubt) => client.resolve(doubt))))
+    const resolutions = await resolveAll(kv)
+    for (const waitMs of [0, 2_000, 35_000]) {
+      await putMany(100)
+      await cluster.time.pass(waitMs)
+      assert.deepEqual(await resolveAll(kv), resolutions)
+    }
+    await cluster.waitFor(kv.close())
+    assert.deepEqual(await resolveAll(other), resolutions)
+  })
+
   it('keeps writing, and another client can still resolve each such write', async () => {
     const doubts: UnresolvedOperation[] = []
     for (const key of ['first', 'second']) {
