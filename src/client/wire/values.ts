@@ -188,12 +188,15 @@ function describe(input: unknown): string {
   return isNested ? 'a nested object or list' : `an object of type ${tagOf(input)}`
 }
 
-/** Throws `INVALID_ARGUMENT` if the value, or an element of it, is ill-formed text. */
+/** Throws `INVALID_ARGUMENT` for ill-formed text in a value, and for a hole in a list. */
 export function checkTexts(input: AnyValueInput, key: Key): void {
   if (typeof input === 'string') checkText(input, () => `the value of "${keyText(key)}"`)
   if (!isList(input)) return
-  input.forEach((element, index) => {
-    if (typeof element !== 'string') return
-    checkText(element, () => `element ${index} of the list for "${keyText(key)}"`)
-  })
+  // `forEach` and `map` would skip a hole.
+  for (let index = 0; index < input.length; index++) {
+    const element: unknown = input[index]
+    const what = (): string => `element ${index} of the list for "${keyText(key)}"`
+    if (typeof element === 'string') checkText(element, what)
+    else if (!(index in input)) throw invalid(`${what()} is missing: the array has a hole`)
+  }
 }

@@ -50,6 +50,22 @@ describe('arguments of list methods and scans', () => {
     cluster.assertHealthy()
   })
 
+  it('reject a list with a hole', async () => {
+    const holed = Object.assign(new Array<string>(3), { 0: 'a', 2: 'c' })
+    const calls: (() => Promise<unknown>)[] = [
+      () => kv.put('l', holed),
+      () => kv.listAppend('l', holed),
+      () => kv.listRemove('l', holed),
+      () => kv.transactOnce({ then: [{ op: 'prepend', key: 'l', elements: holed }] }),
+      () => kv.transactOnce({ compare: [{ key: 'l', is: '=', value: holed }], then: [] }),
+      () => kv.transact((tx) => tx.put('l', holed)),
+      () => kv.transact((tx) => tx.listAppend('l', holed)),
+      () => Promise.resolve().then(() => kv.offlineSession().put('l', holed)),
+      () => Promise.resolve().then(() => kv.offlineSession().listAppend('l', holed)),
+    ]
+    for (const call of calls) await fails(call(), /element 1 of the list for "l" is missing/)
+  })
+
   it('shows the right form for a non-object in place of the options', async () => {
     for (const value of [2, 2n, 'back', true, null, [1, 2]]) {
       const options = untyped(value)
