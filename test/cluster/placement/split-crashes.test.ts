@@ -7,7 +7,12 @@ import sinon from 'sinon'
 import { DEFAULT_KEYSPACE, replicaId, shardId, type ShardId } from '../../../src/base/ids.ts'
 import type { RaftEnvelope } from '../../../src/net/peer/transport.ts'
 import { encodeCommand } from '../../../src/shard/entries/command-codec.ts'
-import { metaKey, versionRangesOf } from '../../../src/shard/rows/keys.ts'
+import {
+  metaKey,
+  shardTableBounds,
+  underShard,
+  versionRangesOf,
+} from '../../../src/shard/rows/keys.ts'
 import { WriteBatch } from '../../../src/storage/write-batch.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
@@ -90,6 +95,30 @@ describe('a crash around a split', () => {
 })
 
 describe('garbage lists', () => {
+  it('that a crash has left without a replica are deleted at the next start', async () => {
+    const cluster = await filled(1, 156)
+    const [shard] = cluster.shards
+    await cluster.waitFor(cluster.client(1).put(names[0]!, 'overwritten'))
+    await cluster.time.pass(2_000)
+    const { segment } = cluster.node(1).node.store.replica(shard!)!.machine
+    const listsOf = (owner: ShardId) =>
+      cluster.waitFor(
+        cluster
+          .node(1)
+          .node.environment.engine.iterate(shardTableBounds('garbage', segment, owner)),
+      )
+    const own = await listsOf(shard!)
+    assert(own.length > 0)
+    const parent = shardId(shard! + 7)
+    const batch = new WriteBatch()
+    for (const { key, value } of own) batch.put(underShard(key, parent), value)
+    await cluster.waitFor(cluster.node(1).node.environment.engine.write(batch))
+    await cluster.waitFor(cluster.node(1).node.environment.engine.flush())
+    cluster.crash(1)
+    await cluster.start(1)
+    assert.deepEqual([await listsOf(parent), await listsOf(shard!)], [[], own])
+  })
+
   it('stay until the child of a child has copied them, too', async () => {
     const cluster = await filled(1, 155)
     const [shard] = cluster.shards

@@ -9,6 +9,14 @@ export const GARBAGE_GROUP: MutantGroup = {
   title: 'MVCC garbage collection',
   mutants: [
     {
+      name: 'start-deletes-owned-lists',
+      rule: 'a start deletes only the garbage lists that no replica owns or inherits',
+      where: 'src/server/store/snapshot/segment-garbage.ts',
+      find: '!kept.has(`${found}/${shard}`)',
+      put: 'kept.size > 0',
+      caughtBy: { tests: ['test/cluster/placement/split-crashes.test.ts'] },
+    },
+    {
       name: 'gc-point-decreases',
       rule: 'a GC point never decreases',
       where: 'src/shard/state/shard-state.ts',

@@ -51,7 +51,11 @@ import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import { TableReader } from '../multiraft/table-reader.ts'
 import type { ReplicaEnvironment } from '../replica/environment.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
-import { sweepSegments, type RangesDeleted } from '../snapshot/segment-garbage.ts'
+import {
+  sweepGarbageLists,
+  sweepSegments,
+  type RangesDeleted,
+} from '../snapshot/segment-garbage.ts'
 import { EarlyMessages } from './early-messages.ts'
 import { convertToReplacement } from './replacement-rows.ts'
 import { gathersLeaders } from '../../../placement/state/replica-sets.ts'
@@ -140,17 +144,26 @@ export class ReplicaLifecycle {
   /** Restores every replica that has a `meta` row in the engine. */
   async restore(metas: readonly Buffer[]): Promise<void> {
     const { engine, deleted } = this.options
-    const stored = metas.map((meta) => {
-      const { segment: segmentId, descriptor } = decodeMeta(meta)
-      return { segmentId, descriptor, meta }
+    const found = metas.map((meta) => {
+      const { segment: segmentId, descriptor, inherits } = decodeMeta(meta)
+      return { segmentId, descriptor, inherits, meta, id: this.storedReplicaId(descriptor) }
     })
-    const live = new Set(stored.map(({ segmentId }) => segmentId))
+    const live = new Set(found.map(({ segmentId }) => segmentId))
     this.nextSegment = Math.max(...live, await sweepSegments(engine, live, deleted)) + 1
+    for (const { id, meta } of found) if (id === undefined) await this.removal.deleteRows(meta)
+    const stored = found.filter(({ id }) => id !== undefined)
+    // Before any replica runs, because a split creates lists that no stored row claims yet.
+    await sweepGarbageLists(
+      engine,
+      stored.flatMap(({ segmentId, descriptor, inherits }) =>
+        [descriptor.shard, ...inherits].map((shard) => ({ segment: segmentId, shard })),
+      ),
+    )
     // Sorted in key order, so that each table is read in one sequential scan.
     stored.sort((a, b) => a.segmentId - b.segmentId || a.descriptor.shard - b.descriptor.shard)
     const tables = ShardMachine.loadTables().map((bounds) => new TableReader(engine, bounds))
-    for (const { segmentId, descriptor, meta } of stored) {
-      await this.restoreShard(descriptor, segmentId, meta, tables)
+    for (const { segmentId, descriptor, meta, id } of stored) {
+      await this.restoreShard(descriptor, id!, segmentId, meta, tables)
     }
     for (const { machine } of this.replicas.replicas()) this.retainLists(machine)
     await this.dropReplacedLogs()
@@ -170,12 +183,8 @@ export class ReplicaLifecycle {
     }
   }
 
-  private async restoreShard(
-    descriptor: Descriptor,
-    segmentId: Segment,
-    meta: Buffer,
-    tables: readonly TableReader[],
-  ): Promise<void> {
+  /** The id of the replica with this stored descriptor; undefined if it has been destroyed. */
+  private storedReplicaId(descriptor: Descriptor): ReplicaId | undefined {
     const { shard } = descriptor
     const { raftLog, self } = this.options
     const log = raftLog.findShard(shard)
@@ -186,10 +195,19 @@ export class ReplicaLifecycle {
     // A crash can undo the deletion of a destroyed replica's rows, but keep the empty log of the
     // next replica on this node.
     const isOfEarlier = log?.lastIndex() === 0 && raftLog.minReplicaId(shard) > (listed ?? 0)
-    if (id === undefined || raftLog.minReplicaId(shard) > id || isOfEarlier) {
-      await this.removal.deleteRows(meta)
-      return
-    }
+    return id === undefined || raftLog.minReplicaId(shard) > id || isOfEarlier ? undefined : id
+  }
+
+  private async restoreShard(
+    descriptor: Descriptor,
+    id: ReplicaId,
+    segmentId: Segment,
+    meta: Buffer,
+    tables: readonly TableReader[],
+  ): Promise<void> {
+    const { shard } = descriptor
+    const { raftLog } = this.options
+    const log = raftLog.findShard(shard)
     const bounds = ShardMachine.loadBounds(shard, segmentId)
     const rows: (readonly Row[])[] = []
     for (const [at, table] of tables.entries()) rows.push(await table.rowsOf(bounds[at]!))

@@ -3,8 +3,15 @@
  * removed. A snapshot's rows are always written to a fresh segment. A segment that no replica
  * references is therefore garbage as a whole, and one seek per segment is enough to find it.
  */
-import { segment, type Segment } from '../../../base/ids.ts'
-import { SEGMENT_BYTES, SEGMENT_OFFSET, TABLE, type KeyBounds } from '../../../shard/rows/keys.ts'
+import { segment, shardId, type Segment, type ShardId } from '../../../base/ids.ts'
+import {
+  SEGMENT_BYTES,
+  SEGMENT_OFFSET,
+  shardTableBounds,
+  TABLE,
+  tableBounds,
+  type KeyBounds,
+} from '../../../shard/rows/keys.ts'
 import type { Engine } from '../../../storage/engine.ts'
 import { WriteBatch } from '../../../storage/write-batch.ts'
 
@@ -36,6 +43,29 @@ export async function sweepSegments(
   // Their size is unknown: the engine's estimates omit large values.
   deleted(ranges, Infinity)
   return greatest
+}
+
+/**
+ * Deletes the garbage lists of all shards but those in `needed`. A parent's
+ * lists outlive its other rows until its right-hand shards have copied them, and a crash can come
+ * before their deletion.
+ */
+export async function sweepGarbageLists(
+  engine: Engine,
+  needed: readonly { readonly segment: Segment; readonly shard: ShardId }[],
+): Promise<void> {
+  const kept = new Set(needed.map(({ segment, shard }) => `${segment}/${shard}`))
+  const ranges: KeyBounds[] = []
+  for (let rest = tableBounds('garbage'); ;) {
+    const [row] = await engine.iterate({ ...rest, limit: 1 })
+    if (row === undefined) break
+    const found = segment(row.key.readUInt32BE(SEGMENT_OFFSET))
+    const shard = shardId(row.key.readUInt32BE(SEGMENT_OFFSET + SEGMENT_BYTES))
+    const lists = shardTableBounds('garbage', found, shard)
+    if (!kept.has(`${found}/${shard}`)) ranges.push(lists)
+    rest = { gte: lists.lt, lt: rest.lt }
+  }
+  if (ranges.length > 0) await deleteRanges(engine, ranges)
 }
 
 /** Deletes all rows of one segment, and returns their ranges. */
