@@ -109,6 +109,8 @@ export interface Engine extends EngineReader {
    * @param liveShare the estimated fraction of the range's bytes that is not deleted; 1 by default
    */
   compact(gte: Buffer, lt: Buffer, liveShare?: number): Promise<boolean>
+  /** Starts no further compaction for `compact` or on its own, so that `close` need not wait. */
+  stopCompactions?(): void
   /** Returns the named engine statistic as text, or undefined if there is none. */
   property(name: string): Promise<string | undefined>
   /** Rejects new calls, waits for those in flight, and releases files and locks. Idempotent. */

@@ -19,6 +19,7 @@ export function messageOf(error: unknown): string {
 export class CallGate {
   private inFlight = 0
   private closing = false
+  private refusesCompactions = false
   private failure: FatalError | undefined
   private onIdle: (() => void) | undefined
 
@@ -38,6 +39,16 @@ export class CallGate {
       this.inFlight--
       if (this.inFlight === 0) this.onIdle?.()
     }
+  }
+
+  /** Like `run`, for a compaction. One that has started cannot be canceled, and delays `drain`. */
+  async compact<Result>(call: () => Promise<Result>): Promise<Result> {
+    if (this.refusesCompactions) throw new RingKvError('SHUTTING_DOWN', 'the node is stopping')
+    return this.run('compact', call)
+  }
+
+  stopCompactions(): void {
+    this.refusesCompactions = true
   }
 
   /** Like `run`, but retries the call while the disk is full, until the engine closes. */

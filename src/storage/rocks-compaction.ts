@@ -101,7 +101,7 @@ export function blobsOf(database: RocksDB, gate: CallGate): BlobDatabase {
     freeBytes: () => nodeFileSystem.freeBytes(database.path),
     tableBytes: (gte, lt) => gate.run('approximate size', () => database.approximateSize(gte, lt)),
     moveValues: async (gte, lt, share, rewritesLastLevel) => {
-      await gate.run('compact', () =>
+      await gate.compact(() =>
         compactRange(
           database,
           { gte, lt, liveShare: 1 },

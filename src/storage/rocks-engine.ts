@@ -299,10 +299,14 @@ class RocksEngine extends RocksReader implements Engine {
     return this.compactWith({ gte, lt, liveShare }, {})
   }
 
+  stopCompactions(): void {
+    this.gate.stopCompactions()
+  }
+
   private async compactWith(range: CompactionRange, options: CompactOptions): Promise<boolean> {
     try {
       const run = () => compactRange(this.database, range, options)
-      if (!(await this.gate.run('compact', run))) return false
+      if (!(await this.gate.compact(run))) return false
     } catch (error) {
       // Not repeated here: each attempt would fill the disk again and stall all writes.
       if (isDiskFull(error)) return false

@@ -179,6 +179,17 @@ describe('rocks engine', () => {
     })
   }
 
+  it('starts no compaction after stopCompactions, and still serves writes', async () => {
+    const engine = await openRocksEngine({ path: directories.make(), createIfMissing: true })
+    engine.stopCompactions!()
+    await engine.write(new WriteBatch().put(bytes('k'), bytes('1')))
+    await engine.flush()
+    await assert.rejects(engine.compact(bytes('a'), bytes('z')), { code: 'SHUTTING_DOWN' })
+    assert.equal(await engine.property('rocksdb.num-files-at-level0'), '1')
+    assert.deepEqual(await engine.get(bytes('k')), bytes('1'))
+    await engine.close()
+  })
+
   it('does not compact beyond the end of the range', async () => {
     const path = directories.make()
     const engine = await openRocksEngine({ path, createIfMissing: true })

@@ -76,6 +76,7 @@ export class Node extends ComposedNode {
       },
       withinMs,
     )
+    this.environment.engine.stopCompactions?.()
     fitness.markStopping()
     gateway.drain()
     await this.shutdown.drain()
@@ -90,6 +91,7 @@ export class Node extends ComposedNode {
     this.isStopped = true
     this.ticker.stop()
     for (const timer of this.timers) timer.cancel()
+    this.environment.engine.stopCompactions?.()
     this.maintenance.stop()
     this.membership.stop()
     this.requests.stopAccepting()

@@ -84,7 +84,10 @@ describe('a graceful shutdown', () => {
       30_000,
     )
     const { id, node } = cluster.running.find((it) => it.node.store.placement?.serving)!
+    let mayCompact = true
+    node.environment.engine.stopCompactions = () => void (mayCompact = false)
     const leaving = node.prepareShutdown(5_000)
+    assert.equal(mayCompact, false)
     assert.equal(node.ready, false)
     assert.equal(node.notReadyBecause, 'the node is stopping')
     const sinceMs = cluster.time.nowMs
