@@ -111,7 +111,7 @@ const ROWS = {
     waitShare: HALF,
     refusal: overloaded(
       250,
-      NO_MEMORY,
+      'too many one-shot transactions across shards are ahead of this one: retry with backoff',
       'Run fewer of them at once, or give their keys one tag, so that they stay in one shard.',
     ),
   },
@@ -145,7 +145,11 @@ const ROWS = {
     protects: 'the memory of pages for backups',
     order: BY_ARRIVAL,
     waitShare: HALF,
-    refusal: overloaded(250, NO_MEMORY, 'Run fewer backups through one node at once.'),
+    refusal: overloaded(
+      250,
+      'a node has no memory for another page of a backup: retry with backoff',
+      'Run fewer backups through one node at once.',
+    ),
   },
   watches: {
     protects: 'the memory of open requests from watches',
@@ -262,12 +266,14 @@ export const LIMITS: Readonly<Record<LimitName, LimitRow>> = ROWS
 
 /** A limit of one node, with the number of requests that have waited for it and been refused. */
 export class Limit {
+  readonly name: LimitName
   readonly row: LimitRow
   waits = 0
   refusals = 0
 
-  constructor(row: LimitRow) {
-    this.row = row
+  constructor(name: LimitName) {
+    this.name = name
+    this.row = LIMITS[name]
   }
 
   /** Counts a refusal, and returns its error. The arguments replace those of the row. */
@@ -280,7 +286,12 @@ export class Limit {
   error(message?: string, retryAfterMs?: number): Refusal {
     const refusal = this.row.refusal!
     const details = { retryAfterMs: retryAfterMs ?? refusal.retryAfterMs }
-    return rejectionError(refusal.code, message ?? refusal.message, details)
+    return rejectionError(refusal.code, this.describe(message), details)
+  }
+
+  /** The message of a refusal. That of `OVERLOADED` names the limit as metrics and `doctor` do. */
+  describe(message = this.row.refusal!.message): string {
+    return this.row.refusal!.code === 'OVERLOADED' ? `${message} (limit "${this.name}")` : message
   }
 }
 
@@ -288,6 +299,6 @@ export type Limits = Readonly<Record<LimitName, Limit>>
 
 export function createLimits(): Limits {
   return Object.fromEntries(
-    Object.entries(LIMITS).map(([name, row]) => [name, new Limit(row)]),
+    Object.keys(LIMITS).map((name) => [name, new Limit(name as LimitName)]),
   ) as Limits
 }

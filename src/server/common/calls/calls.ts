@@ -117,9 +117,9 @@ export function rejected(
 
 /** Counts a refusal of the limit, and returns its outcome. */
 export function refusedBy(limit: Limit): CallRejection {
-  const { code, message, retryAfterMs } = limit.row.refusal!
+  const { code, retryAfterMs } = limit.row.refusal!
   limit.refusals++
-  return rejected(code, message, { retryAfterMs })
+  return rejected(code, limit.describe(), { retryAfterMs })
 }
 
 /**

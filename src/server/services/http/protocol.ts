@@ -95,5 +95,5 @@ function errorOfParser({
 
 function tooMany(limit: Limit, message: string): RingKvError {
   limit.refusals++
-  return httpError('OVERLOADED', message, { headers: { connection: 'close' } })
+  return httpError('OVERLOADED', limit.describe(message), { headers: { connection: 'close' } })
 }

@@ -3,7 +3,7 @@
  * until `release`. It is also its scope, which turns an exception into a log entry and an error
  * response.
  */
-import { rejectionError, RingKvError } from '../../../base/errors.ts'
+import { RingKvError } from '../../../base/errors.ts'
 import type { OperationId } from '../../../base/ids.ts'
 import type { Limits } from '../../../flow/limits.ts'
 import { runInScope, type ReadAccount, type RequestScope } from '../../../flow/request-scope.ts'
@@ -188,9 +188,8 @@ export class Ticket implements RequestScope, ReadAccount {
     if (this.mayBeLogged) return name === 'INTERNAL' ? { error: this.unknownOutcome() } : response
     const isLate = this.hasWaited && name === 'DEADLINE' && this.owner.connected
     if (!isLate) return response
-    this.intake.limits.responses.refusals++
     const message = 'the read has waited too long for memory: retry with backoff'
-    return { ...response, error: encodeError(rejectionError('OVERLOADED', message)) }
+    return { ...response, error: encodeError(this.intake.limits.responses.refuse(message)) }
   }
 
   private unknownOutcome(): wire.Error.$Properties {
