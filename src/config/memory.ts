@@ -5,6 +5,7 @@
  * A share that has its own explicit setting uses that value; the other shares do not change.
  */
 import { totalmem } from 'node:os'
+import { shownBytes } from './units.ts'
 
 const MIB = 2 ** 20
 /**
@@ -74,4 +75,17 @@ export function defaultMemory(): number {
 export function rewriteBytesOf(memory: number): number {
   const idleBytes = 128 * 2 ** 20
   return Math.max(0, Math.floor((memory - idleBytes) / 4))
+}
+
+/** A warning if the limit on requests cannot keep a node within its memory budget. */
+export function memoryWarning(config: {
+  readonly memory: number
+  readonly requestsMax: number
+}): string | undefined {
+  const { memory, requestsMax } = config
+  if (requestsMax <= memory) return undefined
+  return (
+    `requestsMax (${shownBytes(requestsMax)}) is above memory (${shownBytes(memory)}), so a burst of ` +
+    'requests can exhaust the memory before any is refused: lower requestsMax, or raise memory'
+  )
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import { kvdProgram } from './harness/program.ts'
 
@@ -19,5 +19,19 @@ describe('kvd --print-config -o json', () => {
     }
     const given = { value: 7, from: '--initial-shards' }
     assert.deepEqual(initialShards(3, '--initial-shards', '7'), given)
+  })
+})
+
+describe('kvd --check', () => {
+  it('warns of a requestsMax above memory, and still succeeds', () => {
+    const check = (requestsMax: string) => {
+      const flags = ['--insecure', '--data', 'unused', '--memory', '512MiB', '--requests-max']
+      const args = [kvdProgram(), '--check', ...flags, requestsMax]
+      const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
+      assert.equal(status, 0, stderr)
+      return stderr
+    }
+    assert.match(check('1GiB'), /^warning: requestsMax \(1GiB\) is above memory \(512MiB\)/)
+    assert.equal(check('512MiB'), '')
   })
 })

@@ -4,6 +4,7 @@ import { FATAL_EXIT_CODES, FatalError } from '../../base/errors.ts'
 import { VERSION } from '../../base/version.ts'
 import type { Config } from '../../config/config.ts'
 import { resolveConfig, type Source } from '../../config/load.ts'
+import { memoryWarning } from '../../config/memory.ts'
 import { settingsOfDirectory } from '../../config/own-certificate.ts'
 import { printedConfig, printedConfigJson } from '../../config/print.ts'
 import { shardsOfEqualMembers } from '../../server/control/cluster-bootstrap.ts'
@@ -72,8 +73,11 @@ async function run(flags: Flags): Promise<void> {
           ? printedConfigJson({ ...config, initialShards }, sources)
           : printedConfig(config, sources),
       )
-    } else if (flags.check === true) print('the configuration is valid\n')
-    else await serve(config)
+    } else if (flags.check === true) {
+      print('the configuration is valid\n')
+      const warning = memoryWarning(config)
+      if (warning !== undefined) process.stderr.write(`warning: ${warning}\n`)
+    } else await serve(config)
   } catch (error) {
     exitWith(error)
   }
@@ -112,6 +116,8 @@ async function serve(config: Config): Promise<void> {
   process.on('unhandledRejection', fatal)
   const caution = developmentOnlyBecause(process.platform)
   if (caution !== undefined) log('warn', caution)
+  const warning = memoryWarning(config)
+  if (warning !== undefined) log('warn', warning)
   startHeapTuning(config.memory)
   const cancelled = new AbortController()
   const running = startNode(fitToHeap(config, log), processLog, fatal, cancelled.signal)
