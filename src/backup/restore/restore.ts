@@ -78,7 +78,7 @@ async function warnOfLimits({ client, runtime, largest }: LoadContext): Promise<
   const { keyBytesMax, valueBytesMax } = await client.call('ListImports')
   if (largest.keyBytes > keyBytesMax) {
     runtime.notify(
-      `warning: a restored key has ${largest.keyBytes} bytes; only scans return it until you raise keyBytes from ${keyBytesMax}`,
+      `warning: a restored key has ${largest.keyBytes} bytes; to write such keys, raise keyBytes from ${keyBytesMax}`,
     )
   }
   if (largest.valueBytes > valueBytesMax) {

@@ -2,6 +2,7 @@
 import { types } from 'node:util'
 import { invalid, RingKvError } from '../../base/errors.ts'
 import { endOfPrefix, keyOfBytes, keyOfText, keyText, type Key } from '../../base/ids.ts'
+import { KEY_BYTES_MAX } from '../../base/size-limits.ts'
 import { checkText } from './texts.ts'
 
 /**
@@ -9,9 +10,6 @@ import { checkText } from './texts.ts'
  * is limited by the cluster setting `keyBytes`; otherwise calls throw `KEY_INVALID`.
  */
 export type KeyInput = string | Uint8Array
-
-/** The upper bound of the cluster setting `keyBytes`. Nodes enforce the configured limit. */
-const KEY_BYTES_MAX = 65_536
 
 /** Name of the keyspace that is used when none is specified. */
 export const DEFAULT_KEYSPACE_NAME = 'default'

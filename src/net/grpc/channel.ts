@@ -8,12 +8,16 @@
 import { isIP } from 'node:net'
 import type { ChannelCredentials, ChannelOptions } from '@grpc/grpc-js'
 import { hostOfAddress } from '../../base/address.ts'
+import { VALUE_BYTES_MAX } from '../../base/size-limits.ts'
 import { Connection } from './connection.ts'
 import { PING_INTERVAL_MS } from './keepalive.ts'
 import { nameOfServer } from './tls.ts'
 
-/** Largest response message that a node or client accepts, in bytes. Frames are much smaller. */
-const RESPONSE_MESSAGE_BYTES_MAX = 64 << 20
+/**
+ * Largest response message that a node or client accepts, in bytes. Only a frame with the elements
+ * of the largest list comes near it (wire/response-size.ts).
+ */
+const RESPONSE_MESSAGE_BYTES_MAX = 2 * VALUE_BYTES_MAX + (16 << 20)
 /**
  * Largest request, in bytes; request-bounds.ts limits its elements. A larger request is rejected
  * without affecting others.

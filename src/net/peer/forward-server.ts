@@ -9,7 +9,7 @@ import { nodeId, timestamp, type NodeId } from '../../base/ids.ts'
 import { runInScope, type RequestScope } from '../../flow/request-scope.ts'
 import { WaitQueue } from '../../flow/wait-queue.ts'
 import type { Waiter } from '../../flow/waiter.ts'
-import { RESPONSE_BYTES_MAX, responseTooLarge } from '../wire/response-size.ts'
+import { POPPED_BYTES_MAX, responseTooLarge } from '../wire/response-size.ts'
 import { decodeForwardRequest, encodeForwardResponse, localRejection } from './forward-codec.ts'
 import { useDirectServerFrames } from '../grpc/direct-frames.ts'
 import { FrameQueue, MessageTooLarge } from '../grpc/frame-queue.ts'
@@ -26,8 +26,11 @@ const UNSENT_BYTES_MAX = 32 << 20
 const BACKLOG_BYTES_MAX = 4 << 20
 const SMALL_BYTES = 16 << 10
 
-/** A reply carries at most one client response, plus the overhead of its own encoding. */
-const FORWARD_BYTES_MAX = RESPONSE_BYTES_MAX + (4 << 20)
+/**
+ * A reply carries at most one client response or one stored value, plus the overhead of its own
+ * encoding. A gateway needs the whole list for a range of it.
+ */
+const FORWARD_BYTES_MAX = POPPED_BYTES_MAX + (4 << 20)
 
 const FRAME_CLOCK = 1
 const FRAME_REPLIES = 2

@@ -1,13 +1,14 @@
 /**
  * The state that request decoding depends on: the existing keyspaces and the current limits. Every
  * check that needs no stored data happens here, at the edge, so that bad input is rejected before
- * it costs a shard anything. Shards check again at apply time, with the limits recorded in the log
- * entry.
+ * it costs a shard anything. Shards check the sizes of values and transactions again at apply time,
+ * with the limits recorded in the log entry.
  */
 import type { Collection } from '../../model/collections.ts'
 import { invalid, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import { keyOfBytes, keyText, type Key, type KeyspaceId } from '../../base/ids.ts'
 import type { PartitionRule } from '../../model/token.ts'
+import { KEY_BYTES_MAX } from '../../base/size-limits.ts'
 import { textPrefix } from '../../base/text.ts'
 import type { Limits } from '../../shard/messages/command.ts'
 import { actorProblem } from '../../versions/actor.ts'
@@ -77,10 +78,26 @@ export function unknownKeyspace(
   return new RingKvError('KEYSPACE_UNKNOWN', message)
 }
 
-/** @throws RingKvError KEY_INVALID if the key is empty or too long */
+/**
+ * A key to read, compare or remove from. It may have been stored before `keyBytes` was lowered.
+ * @throws RingKvError KEY_INVALID if the key is empty, or longer than any stored key
+ */
 export function keyOf(context: RequestContext, bytes: Uint8Array | null | undefined): Key {
+  return keyWithin(KEY_BYTES_MAX, context, bytes)
+}
+
+/** A key to store new data under. @throws RingKvError KEY_INVALID if it is empty or too long */
+export function writtenKeyOf(context: RequestContext, bytes: Uint8Array | null | undefined): Key {
+  return keyWithin(context.limits.keyBytes, context, bytes)
+}
+
+function keyWithin(
+  bytesMax: number,
+  context: RequestContext,
+  bytes: Uint8Array | null | undefined,
+): Key {
   const size = bytes?.length ?? 0
-  if (size === 0 || size > context.limits.keyBytes) {
+  if (size === 0 || size > bytesMax) {
     throw new RingKvError(
       'KEY_INVALID',
       `a key of ${size} bytes: a key must have 1 to ${context.limits.keyBytes} bytes`,
@@ -100,7 +117,7 @@ export function optionalKeyOf(context: RequestContext, bytes: Uint8Array | null 
  * @throws RingKvError KEY_INVALID
  */
 export function boundOf(context: RequestContext, bytes: Uint8Array | null | undefined): Key {
-  const followsLongestKey = bytes?.length === context.limits.keyBytes + 1 && bytes.at(-1) === 0
+  const followsLongestKey = bytes?.length === KEY_BYTES_MAX + 1 && bytes.at(-1) === 0
   return followsLongestKey ? keyOfBytes(bytes) : optionalKeyOf(context, bytes)
 }
 

@@ -7,14 +7,18 @@ import { describeValue } from '../../base/describe-value.ts'
 import { FEATURES, type Feature } from '../../base/features.ts'
 import { isInteger } from '../../base/is-integer.ts'
 import { SNAPSHOT_RATE_MIN } from '../../base/rate-limit.ts'
+import { KEY_BYTES_MAX, VALUE_BYTES_DEFAULT, VALUE_BYTES_MAX } from '../../base/size-limits.ts'
 
 const MIB = 2 ** 20
 const GIB = 2 ** 30
 
 export interface Settings {
-  /** Maximum key size, in bytes. */
+  /** Maximum size of a key that a write stores a value under, in bytes. */
   readonly keyBytes: number
-  /** Maximum size of an encoded value, in bytes. */
+  /**
+   * Maximum size of an encoded value that a write stores, in bytes. A value above 16 MiB cannot be
+   * read whole or backed up.
+   */
   readonly valueBytes: number
   /** Maximum number of actors in a vector clock; the oldest are pruned beyond it. */
   readonly clockActors: number
@@ -88,7 +92,7 @@ export interface Settings {
 
 export const DEFAULT_SETTINGS: Settings = Object.freeze({
   keyBytes: 4096,
-  valueBytes: 1024 * 1024,
+  valueBytes: VALUE_BYTES_DEFAULT,
   clockActors: 64,
   transactionOperations: 1024,
   transactionBytes: 8 * 1024 * 1024,
@@ -145,8 +149,8 @@ export function upgradedSettings(
 
 /** The supported minimum and maximum of each setting. */
 const BOUNDS: Readonly<Record<keyof Settings, readonly [least: number, greatest: number]>> = {
-  keyBytes: [1, 65_536],
-  valueBytes: [1, 64 * 1024 * 1024],
+  keyBytes: [1, KEY_BYTES_MAX],
+  valueBytes: [1, VALUE_BYTES_MAX],
   clockActors: [1, 4096],
   transactionOperations: [1, 65_536],
   transactionBytes: [1, 256 * 1024 * 1024],

@@ -25,6 +25,29 @@ describe('an oversized response', () => {
     }
   })
 
+  it('names the key of a value that no response can hold', () => {
+    const large = { key: Buffer.from('large'), value: { bytes: Buffer.alloc(TOO_MUCH) } }
+    const rows = [row.row, large]
+    for (const response of [
+      { get: { row: large } },
+      { batchGet: { rows } },
+      { scan: { rows } },
+      { query: { rows } },
+      { history: { rows } },
+      { watch: { events: rows } },
+      { transact: { results: [row, { row: large }] } },
+    ]) {
+      assert.match(shrinkResponse(response, TOO_MUCH).error!.message!, /key "large" does not fit/)
+    }
+  })
+
+  it('reports a single write as applied, and omits its value and context', () => {
+    const response = { written: { ...written.written, context: Buffer.from('c') } }
+    assert.deepEqual(shrinkResponse(response, TOO_MUCH), {
+      written: { outcome: 1, timestamp: 9, value: null, context: null, valueTooLarge: true },
+    })
+  })
+
   it('reports a transaction with writes as committed, and omits the results', () => {
     const id = { sequence: 7, expiry: 8 }
     const transact = { succeeded: true, timestamp: 9, id, results: [row, written] }

@@ -1,12 +1,17 @@
 /** `kvctl config`: shows and changes cluster-wide settings. */
 import type { KvctlCommand } from '../common/command.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import { RESPONSE_BYTES_MAX } from '../../../net/wire/response-size.ts'
 import { usageError } from '../../../base/exit.ts'
 import { SETTING_CHANGES, SETTINGS, unitOf } from '../layouts/setting.ts'
 import type { Output } from '../output/output.ts'
 import type { CliSession } from '../common/session.ts'
 import { parseBytes, parseDuration } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
+
+const UNREADABLE_VALUES =
+  `valueBytes is above the ${RESPONSE_BYTES_MAX >> 20} MiB that a response holds. A list or ` +
+  'document can then grow until gets, scans, watches and backups fail at its key'
 
 interface SetFlags {
   readonly plan?: boolean
@@ -45,6 +50,8 @@ Sizes and durations accept units. A change applies to subsequent requests. Examp
       const settings = await Promise.all(words.map((word) => parseSetting(session, word)))
       const { changes } = await session.admin().call('ChangeSettings', { settings, plan })
       printChanges(session.output, changes, plan)
+      if (settings.some(({ name, value }) => name === 'valueBytes' && value > RESPONSE_BYTES_MAX))
+        process.stderr.write(`warning: ${UNREADABLE_VALUES}\n`)
     })
 }
 

@@ -1,5 +1,7 @@
 /** Estimates the size of a response while it is being assembled. */
 import type { Key } from '../../../base/ids.ts'
+import { POPPED_BYTES_MAX, RESPONSE_BYTES_MAX } from '../../../net/wire/response-size.ts'
+import type { TransactOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { WriteResult } from '../../../txn/types.ts'
 import type { Value } from '../../../versions/value.ts'
@@ -19,7 +21,7 @@ const LONG_TEXT_CHARACTERS = 4096
 
 /** Estimated bytes of the rows of a multi-key read; 0 for a single row. */
 export function rowsBytes(rows: readonly ReadRow[]): number {
-  // Almost all reads are for one key, and the value size limit already bounds those.
+  // Almost all reads are for one key, whose size is checked when the response is sent.
   return rows.length === 1 ? 0 : resultsBytes(rows)
 }
 
@@ -37,6 +39,16 @@ export function resultsBytes(results: readonly (WriteResult | ReadRow)[]): numbe
     } else if (value !== undefined) bytes += valueBytes(value)
   }
   return bytes
+}
+
+/** The size limit of the results of these operations. */
+export function resultsBytesMax(operations: readonly TransactOperation[]): number {
+  return operations.some(({ op }) => op === 'pop') ? POPPED_BYTES_MAX : RESPONSE_BYTES_MAX
+}
+
+/** The key of a row that does not fit in any response. */
+export function oversizedKey(rows: readonly (WriteResult | ReadRow)[]): Key | undefined {
+  return rows.find((row): row is ReadRow => 'key' in row && rowBytes(row) > RESPONSE_BYTES_MAX)?.key
 }
 
 /** Estimated bytes of one row in a response. */

@@ -5,6 +5,7 @@
  */
 import { hasFeature } from '../../../base/features.ts'
 import type { KeyspaceId, NodeId, ReplicaId, ShardId } from '../../../base/ids.ts'
+import { KEY_BYTES_MAX } from '../../../base/size-limits.ts'
 import { featuresAt, RELEASE, type Release } from '../../../base/release.ts'
 import type { RequestContext, KeyspaceRef } from '../../../net/wire/request-context.ts'
 import { recoveryEpochOf } from '../../../placement/state/recovery-epoch.ts'
@@ -169,7 +170,8 @@ export class ClusterState implements RequestContext {
   private settingsWith(keyspaces: ShardSettings['keyspaces']): ShardSettings {
     const features = featuresAt(this.release, this.view.clusterVersion.number)
     return {
-      limits: this.limits,
+      // A shard would apply `keyBytes` to deletes and reads too, so only gateways enforce it.
+      limits: { ...this.limits, keyBytes: KEY_BYTES_MAX },
       evaluationVersion: features.evaluation,
       largeBytes: features.largeBytes,
       listsChanges: hasFeature(this.view, 'changeIndex'),

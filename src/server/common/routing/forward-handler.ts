@@ -6,7 +6,6 @@ import { unknownRequest } from '../../../base/version.ts'
 import { nodeId, type ShardId } from '../../../base/ids.ts'
 import { bindToScope, currentScope, runInScope } from '../../../flow/request-scope.ts'
 import { replicaTimes, type StageMark } from '../../../base/request-timing.ts'
-import { RESPONSE_BYTES_MAX } from '../../../net/wire/response-size.ts'
 import type { ForwardRequest, ForwardResponse } from '../../../net/peer/transport.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import { retainsLittle } from '../../../base/gather-list.ts'
@@ -26,7 +25,7 @@ import { Deadlines, type Expiring } from '../../../base/deadlines.ts'
 import type { Refusal } from '../../../flow/limits.ts'
 import { mayDropReply, replyBytes } from '../calls/read-replies.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
-import { resultsBytes } from '../calls/row-bytes.ts'
+import { resultsBytes, resultsBytesMax } from '../calls/row-bytes.ts'
 import type { LocalShards } from './local-shards.ts'
 import { type RoutingOptions } from './retry-loop.ts'
 import { ELEMENT_COST, REQUEST_COST } from '../../flow/scheduling/work-costs.ts'
@@ -200,7 +199,7 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
     if (outcome.kind === 'rejected') this.reject(outcome)
     else {
       runInScope(this.scope, () => {
-        const reply = encodeCommandReply(withoutLargeResults(outcome.reply))
+        const reply = encodeCommandReply(withoutLargeResults(this.command, outcome.reply))
         this.finish({ kind: 'reply', reply, leaderTerm: this.ownTerm() })
       })
     }
@@ -260,9 +259,10 @@ const NO_BYTES = new Uint8Array(0)
 /**
  * Omits results that are too large to send. The reply still reports that the transaction committed.
  */
-function withoutLargeResults(reply: CommandReply): CommandReply {
-  if (reply.kind !== 'transacted') return reply
-  return resultsBytes(reply.results) > RESPONSE_BYTES_MAX ? { ...reply, results: [] } : reply
+function withoutLargeResults(command: Command, reply: CommandReply): CommandReply {
+  if (reply.kind !== 'transacted' || command.kind !== 'transact') return reply
+  const bytesMax = resultsBytesMax(reply.succeeded ? command.then : command.otherwise)
+  return resultsBytes(reply.results) > bytesMax ? { ...reply, results: [] } : reply
 }
 
 /** With `NOT_LEADER` this node may name itself, if it is elected but not serving yet. */

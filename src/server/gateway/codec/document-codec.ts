@@ -3,6 +3,7 @@ import { collectionOfKey } from '../../../model/collections.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
 import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
+import { documentBytesMax } from '../../../base/size-limits.ts'
 import { patchOf, patchTextOf } from '../../../net/wire/patch-codec.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import type { DocumentEdit } from '../../../versions/edit.ts'
@@ -19,7 +20,7 @@ import { textBytesWithin } from '../../../versions/types/json.ts'
 import type { Value } from '../../../versions/value.ts'
 import type { VersionedContext } from './list-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { keyOf, keyspaceOf } from '../../../net/wire/request-context.ts'
+import { keyOf, keyspaceOf, writtenKeyOf } from '../../../net/wire/request-context.ts'
 import { decodeValue } from '../../../net/wire/value-codec.ts'
 
 /** A patch may exceed the value size limit by this many bytes, for its operations and paths. */
@@ -63,7 +64,7 @@ export function decodeValueOf(
 }
 
 function parseValue({ limits }: VersionedContext, { json }: wire.Value.$Properties): Value {
-  return parseJson(json!, { bytes: textBytesWithin(limits.valueBytes) })
+  return parseJson(json!, { bytes: textBytesWithin(documentBytesMax(limits)) })
 }
 
 /** @throws RingKvError INVALID_ARGUMENT */
@@ -121,7 +122,7 @@ export function decodePatch(
 ): WriteOperation {
   requireFeature(context.view, 'documents', 'a patch')
   const keyspace = keyspaceOf(context, request.keyspace).id
-  const key = keyOf(context, request.key)
+  const key = writtenKeyOf(context, request.key)
   const edit = { ...forKey(context, key, request, decodeEdit), keyspace, key }
   if (edit.ifExists) requireFeature(context.view, 'patchIfExists', 'a patch with ifExists')
   return request.omitValue === true ? { ...edit, omitValue: true } : edit

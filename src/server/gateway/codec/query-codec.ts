@@ -5,6 +5,7 @@
 import type { Collection, FieldType, Index } from '../../../model/collections.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { endOfPrefix, timestamp, type Timestamp } from '../../../base/ids.ts'
+import { documentBytesMax } from '../../../base/size-limits.ts'
 import { refuseIgnoredTag } from '../../../model/partition-name.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
@@ -175,7 +176,7 @@ function decodeFilter(
   title: string,
 ): Omit<IndexQuery, 'prefix' | 'fields'> {
   checkShape(filter, fields, title)
-  const { valueBytes } = context.limits
+  const valueBytes = documentBytesMax(context.limits)
   const next = filter.equals?.length ?? 0
   const typed = (field: number): string =>
     `${describePointer(fields[field]!)} of ${title} has the type ${types?.[field]}`

@@ -24,6 +24,7 @@ import {
   checkValueSize,
   keyOf,
   keyspaceOf,
+  writtenKeyOf,
   type RequestContext,
 } from '../../../net/wire/request-context.ts'
 import { decodeScalars, encodeValue } from '../../../net/wire/value-codec.ts'
@@ -44,7 +45,7 @@ export function decodePut(
   request: wire.PutRequest.$Properties,
 ): WriteOperation {
   const { id: keyspace, collections } = keyspaceOf(context, request.keyspace)
-  const key = keyOf(context, request.key)
+  const key = writtenKeyOf(context, request.key)
   const value = decodeValueOf(context, key, request.value)
   checkValueSize(context, key, valueBytes(value))
   let put: Put = {
@@ -120,7 +121,7 @@ export function decodeIncrement(
   const increment = {
     op: 'increment',
     keyspace: keyspaceOf(context, request.keyspace).id,
-    key: keyOf(context, request.key),
+    key: writtenKeyOf(context, request.key),
     // Zero is not on the wire, and the generated default is a number.
     by: BigInt(request.by ?? 0),
   } as const
@@ -136,9 +137,10 @@ export function decodeListEdit(
   request: wire.ListRequest.$Properties,
 ): WriteOperation {
   const keyspace = keyspaceOf(context, request.keyspace).id
-  const key = keyOf(context, request.key)
+  const addsData = op !== 'remove'
+  const key = (addsData ? writtenKeyOf : keyOf)(context, request.key)
   const elements = decodeScalars(request.elements)
-  checkValueSize(context, key, valueBytes(listOf(elements)))
+  if (addsData) checkValueSize(context, key, valueBytes(listOf(elements)))
   const edit = { op, keyspace, key, elements }
   return request.omitValue === true && hasFeature(context.view, 'listQueues')
     ? { ...edit, omitValue: true }

@@ -7,7 +7,7 @@ import { timestamp, type Key, type Timestamp, type Token } from '../../../base/i
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
 import type { PointRead } from '../codec/read-codec.ts'
 import type { ReadRow, ValidInterval } from '../../../shard/messages/request.ts'
-import { rowBytes } from '../../common/calls/row-bytes.ts'
+import { oversizedKey, rowBytes } from '../../common/calls/row-bytes.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { isSingleShard } from '../shared/shard-fragments.ts'
 import type { ResultOf, ReplyTo } from '../../common/routing/replies.ts'
@@ -125,7 +125,7 @@ class MultiKeyRead {
   private addRows(positions: readonly number[], { rows, readAt, valid }: ReplyTo<'get'>): void {
     for (const row of rows) this.bytes += rowBytes(row)
     if (this.bytes > RESPONSE_BYTES_MAX) {
-      this.fail(responseTooLarge(this.bytes))
+      this.fail(responseTooLarge(this.bytes, oversizedKey(rows)))
       return
     }
     positions.forEach((position, i) => {

@@ -12,7 +12,7 @@ import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response
 import type { PointRead } from '../codec/read-codec.ts'
 import type { ReadRow, ValidInterval } from '../../../shard/messages/request.ts'
 import { lastChangeOf } from '../../../versions/expiry.ts'
-import { rowsBytes } from '../../common/calls/row-bytes.ts'
+import { oversizedKey, rowsBytes } from '../../common/calls/row-bytes.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { readKeys } from './read-keys.ts'
 
@@ -61,5 +61,7 @@ function withRows(
   const rows = [...first]
   positions.forEach((position, i) => (rows[position] = replacements[i]!))
   const bytes = rowsBytes(rows)
-  return bytes > RESPONSE_BYTES_MAX ? { error: responseTooLarge(bytes) } : { rows, readAt }
+  return bytes > RESPONSE_BYTES_MAX
+    ? { error: responseTooLarge(bytes, oversizedKey(rows)) }
+    : { rows, readAt }
 }

@@ -17,6 +17,7 @@ import type { Participant, ParticipantResponse, WriteResult } from '../../../txn
 import { hasPassed } from '../../../versions/expiry.ts'
 import { valueBytes } from '../../../versions/value-codec.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
+import { resultsBytes } from '../../common/calls/row-bytes.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { keysByKeyspace, qualifiedKey, groupByShard } from '../shared/shard-fragments.ts'
 import { readKeys } from '../read/read-keys.ts'
@@ -46,8 +47,11 @@ export interface CommittedTransaction {
 export class ResultRebuilder {
   private readonly context: GatewayContext
   private readonly transaction: CommittedTransaction
+  private readonly bytesMax: number
 
-  constructor(context: GatewayContext, transaction: CommittedTransaction) {
+  /** @param bytesMax the size limit of the results */
+  constructor(context: GatewayContext, transaction: CommittedTransaction, bytesMax: number) {
+    this.bytesMax = bytesMax
     this.context = context
     this.transaction = transaction
   }
@@ -104,7 +108,13 @@ export class ResultRebuilder {
           done(after)
           return
         }
-        const written = rebuildWriteResults(this.transaction, outcomes, before, after)
+        const written = rebuildWriteResults(
+          this.transaction,
+          outcomes,
+          before,
+          after,
+          this.bytesMax,
+        )
         if (written === undefined || written === 'too-large') done(written ?? 'forgotten')
         else if (participants.length > 0) {
           done(multiShardResults(operations, written, before, at) ?? 'forgotten')
@@ -130,7 +140,31 @@ export class ResultRebuilder {
         if ('rows' in found) {
           for (const row of found.rows) rows.set(qualifiedKey(keyspace, row.key), row)
         } else if (found.error.code === 'ANSWER_TOO_LARGE') isTooLarge = true
-        if (--pending === 0) done(isTooLarge ? 'too-large' : rows)
+        if (--pending > 0) return
+        if (!isTooLarge) done(rows)
+        else if (this.bytesMax === RESPONSE_BYTES_MAX) done('too-large')
+        else this.readEach(at, refs, rows, done)
+      })
+    }
+  }
+
+  /** Adds the missing rows one at a time, because only a read of several keys has a size limit. */
+  private readEach(
+    at: Timestamp,
+    refs: readonly KeyRef[],
+    rows: Map<string, ReadRow>,
+    done: (rows: Rows | 'too-large') => void,
+  ): void {
+    const { context, transaction } = this
+    const next = refs.find(({ keyspace, key }) => !rows.has(qualifiedKey(keyspace, key)))
+    if (resultsBytes([...rows.values()]) > this.bytesMax) done('too-large')
+    else if (next === undefined || !context.cluster.rules(next.keyspace)) done(rows)
+    else {
+      const { keyspace, key } = next
+      const read = { kind: 'get', keyspace, keys: [key], at } as const
+      context.router.read(context.tokenOf(keyspace, key), read, transaction.deadlineMs, (reply) => {
+        if (reply instanceof RingKvError) done(rows)
+        else this.readEach(at, refs, rows.set(qualifiedKey(keyspace, key), reply.rows[0]!), done)
       })
     }
   }
@@ -211,6 +245,7 @@ function rebuildWriteResults(
   outcomes: Outcomes,
   before: Rows,
   after: Rows,
+  bytesMax: number,
 ): WriteResult[] | 'too-large' | undefined {
   let bytes = 0
   const intermediate = new Map<string, IntermediateValue>()
@@ -242,7 +277,7 @@ function rebuildWriteResults(
     const returned = isWrittenLater[i]! ? value : row?.timestamp === at ? valueIn(row, at) : 'lost'
     if (returned === 'lost' || returned === 'absent') return undefined
     bytes += valueBytes(returned)
-    if (bytes > RESPONSE_BYTES_MAX) return 'too-large'
+    if (bytes > bytesMax) return 'too-large'
     written.push({ outcome, timestamp: at, value: returned })
   }
   return written

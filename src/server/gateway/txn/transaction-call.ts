@@ -10,7 +10,11 @@ import { hasCode, rejectionError, RingKvError } from '../../../base/errors.ts'
 import type { Timestamp, Token } from '../../../base/ids.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
+import {
+  RESPONSE_BYTES_MAX,
+  responseTooLarge,
+  withPopped,
+} from '../../../net/wire/response-size.ts'
 import {
   encodeTransactOutcome,
   returnedResults,
@@ -19,7 +23,7 @@ import {
 import type { Participant, RequestFacts } from '../../../txn/types.ts'
 import { isFinalRejection } from '../../../txn/votes.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
-import { resultsBytes } from '../../common/calls/row-bytes.ts'
+import { oversizedKey, resultsBytes, resultsBytesMax } from '../../common/calls/row-bytes.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
 import { locateCommit } from './locate-commit.ts'
 import { validateReads } from './read-only-validation.ts'
@@ -86,7 +90,8 @@ export class TransactionCall {
     this.endTurn?.()
     const { message, writeIdentity } = this
     const transact = encodeTransactOutcome(outcome, writeIdentity.minted, message.transact)
-    this.from.respond(message.id, { transact })
+    const hasPops = this.bytesMaxOf(outcome) > RESPONSE_BYTES_MAX
+    this.from.respond(message.id, hasPops ? withPopped({ transact }) : { transact })
   }
 
   fail(error: unknown): void {
@@ -136,7 +141,7 @@ export class TransactionCall {
     // A read-only branch has no effect, so without its rows there is no success to report.
     if (this.operationsOf(outcome).some(isWrite)) {
       this.succeed({ ...outcome, results: [], resultsTooLarge: true })
-    } else this.fail(responseTooLarge())
+    } else this.fail(responseTooLarge(undefined, oversizedKey(outcome.results)))
   }
 
   /**
@@ -236,25 +241,34 @@ export class TransactionCall {
   ): void {
     const { at } = transaction
     this.resume(() => {
-      new ResultRebuilder(this.context, transaction).rebuild(outcomes, (results) => {
-        const isKnown = typeof results !== 'string'
-        this.respondCommitted({
-          succeeded,
-          timestamp: at,
-          results: isKnown ? results : [],
-          resultsForgotten: results === 'forgotten',
-          resultsTooLarge: results === 'too-large',
-        })
-      })
+      new ResultRebuilder(this.context, transaction, this.bytesMaxOf({ succeeded })).rebuild(
+        outcomes,
+        (results) => {
+          const isKnown = typeof results !== 'string'
+          this.respondCommitted({
+            succeeded,
+            timestamp: at,
+            results: isKnown ? results : [],
+            resultsForgotten: results === 'forgotten',
+            resultsTooLarge: results === 'too-large',
+          })
+        },
+      )
     })
   }
 
   /** Whether the results are within the response size limit. Lists are cut only if that matters. */
   private fits(outcome: TransactOutcome): boolean {
+    const bytesMax = this.bytesMaxOf(outcome)
     return (
-      resultsBytes(outcome.results) <= RESPONSE_BYTES_MAX ||
-      resultsBytes(returnedResults(outcome, this.message.transact)) <= RESPONSE_BYTES_MAX
+      resultsBytes(outcome.results) <= bytesMax ||
+      resultsBytes(returnedResults(outcome, this.message.transact)) <= bytesMax
     )
+  }
+
+  /** An interactive transaction has read the elements of its pops before it commits. */
+  private bytesMaxOf(branch: { readonly succeeded: boolean }): number {
+    return this.message.transact ? resultsBytesMax(this.operationsOf(branch)) : RESPONSE_BYTES_MAX
   }
 
   private operationsOf({ succeeded }: { readonly succeeded: boolean }) {

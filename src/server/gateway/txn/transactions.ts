@@ -9,6 +9,7 @@ import { storedRulesOf } from '../codec/document-codec.ts'
 import { decodePop } from '../codec/list-codec.ts'
 import { decodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
+import { withPopped } from '../../../net/wire/response-size.ts'
 import {
   bytesOf,
   DEFAULT_KEYSPACE_NAME,
@@ -176,7 +177,11 @@ export class GatewayTransactions {
       }
       recallPop(context, { pop, locations, at, deadlineMs }, (taken) => {
         if (taken instanceof RingKvError) context.respondError(from, request.id, taken, id)
-        else from.respond(request.id, { resolve: { ...resolve, popped: encodeValue(taken).list! } })
+        else
+          from.respond(
+            request.id,
+            withPopped({ resolve: { ...resolve, popped: encodeValue(taken).list! } }),
+          )
       })
     })
   }

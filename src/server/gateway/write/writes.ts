@@ -8,6 +8,7 @@ import { keyOfBytes, type Token } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { BATCH_MAX } from '../../../net/wire/request-bounds.ts'
 import { bytesOf } from '../../../net/wire/request-context.ts'
+import { withPopped } from '../../../net/wire/response-size.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import { decodePut, encodeWriteResult, type Written } from '../codec/write-codec.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
@@ -49,7 +50,8 @@ export class GatewayWrites {
         context.respondError(from, id, result, writeIdentity.id)
       } else {
         const written = context.visibleTo(from, operation, result)
-        from.respond(id, { written: encodeWriteResult(written, writeIdentity.minted) })
+        const response = { written: encodeWriteResult(written, writeIdentity.minted) }
+        from.respond(id, operation.op === 'pop' ? withPopped(response) : response)
       }
     }).start()
   }

@@ -14,7 +14,7 @@ import { encodeError, statusOfError } from '../../../net/wire/error-codec.ts'
 import { WRITE_KINDS, type WriteKind } from '../../../net/wire/operation-table.ts'
 import { encodeMessage, wire, type MessageType } from '../../../net/wire/protobuf.ts'
 import { sizeOfRequest, UndecodableRequest } from '../../../net/wire/request-check.ts'
-import { RESPONSE_BYTES_MAX, shrinkResponse } from '../../../net/wire/response-size.ts'
+import { bytesMaxOf, RESPONSE_BYTES_MAX, shrinkResponse } from '../../../net/wire/response-size.ts'
 import type { Intake } from '../intake/intake.ts'
 import type { Evictable } from '../../flow/memory/pool.ts'
 import { serveSession, type KvServiceOptions } from './session-server.ts'
@@ -265,7 +265,9 @@ function encodeResponse(
   const message = response[body]
   if (message === null || message === undefined) return response.error ?? unexpected()
   const bytes = encodeMessage(RESPONSE_TYPES[body] as MessageType<unknown, unknown>, message)
-  if (bytes.length <= RESPONSE_BYTES_MAX || isShrunk) return new EncodedResponse(bytes)
+  // The caller's library may refuse a larger message, and a transaction can omit its results.
+  const bytesMax = body === 'transact' ? RESPONSE_BYTES_MAX : bytesMaxOf(response)
+  if (bytes.length <= bytesMax || isShrunk) return new EncodedResponse(bytes)
   return encodeResponse(body, shrinkResponse(response, bytes.length), true)
 }
 

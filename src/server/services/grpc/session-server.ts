@@ -18,7 +18,7 @@ import { responseMarginMs } from '../../../base/response-margin.ts'
 import type { Timer } from '../../../base/clock.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { unknownRequest } from '../../../base/version.ts'
-import { RESPONSE_BYTES_MAX, shrinkResponse } from '../../../net/wire/response-size.ts'
+import { bytesMaxOf, shrinkResponse } from '../../../net/wire/response-size.ts'
 import { asRingKvError, encodeError, statusOfError } from '../../../net/wire/error-codec.ts'
 import { cutOff, progressOf, streamOf } from '../../../net/grpc/grpc-internals.ts'
 import { useDirectServerFrames } from '../../../net/grpc/direct-frames.ts'
@@ -509,7 +509,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
         SERVER_FRAME_RESPONSES,
         wire.Response,
         response,
-        RESPONSE_BYTES_MAX,
+        bytesMaxOf(response),
       )
       intake.bytes.sent += size
       if (size > SMALL_BYTES) intake.pools.responses.hold(this, responses.pendingBytes)

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import type { Sliced } from '../../../base/sliced.ts'
+import { documentBytesMax } from '../../../base/size-limits.ts'
 import type { Identity } from '../../../net/grpc/caller.ts'
 import type { AdminFields, AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -98,7 +99,8 @@ export class Exchange implements TicketOwner {
 
   /** Converts the values of one body. */
   notationReader(): NotationReader {
-    return new NotationReader(this.options.cluster.limits, addElement)
+    const { limits } = this.options.cluster
+    return new NotationReader({ ...limits, valueBytes: documentBytesMax(limits) }, addElement)
   }
 
   detach(): void {

@@ -681,7 +681,7 @@ describe('a reservation', () => {
       [[key, 5], 'KEY_INVALID'],
       [[key, null], 'KEY_INVALID'],
       [[key, ''], 'KEY_INVALID'],
-      [[key, 'x'.repeat(5_000)], 'KEY_INVALID'],
+      [[key, 'x'.repeat(70_000)], 'KEY_INVALID'],
       [[{ key, keyspaec: 'default' }], 'INVALID_ARGUMENT'],
       [[key, { key, keyspace: 'none' }], 'KEYSPACE_UNKNOWN'],
       [Array.from({ length: 1_025 }, (_, i) => `k${i}`), 'TXN_TOO_LARGE'],

@@ -50,7 +50,7 @@ import {
   type ReadCall,
   type ReadOutcome,
 } from '../../../common/calls/calls.ts'
-import { rowsBytes } from '../../../common/calls/row-bytes.ts'
+import { oversizedKey, rowsBytes } from '../../../common/calls/row-bytes.ts'
 import { unknownKeyspaceRejection } from '../../../common/cluster/shard-settings.ts'
 import { KEYS_PER_READ, loadInSlices, loadRows } from './engine-rows.ts'
 import { readFailed, servingFailed } from '../environment.ts'
@@ -227,11 +227,15 @@ export class ShardRead {
     // Checked before the reply is encoded for another node, because a request may repeat one key
     // thousands of times.
     const isRows = outcome.kind === 'read' && outcome.reply.kind === 'rows'
-    const bytes = isRows ? rowsBytes(outcome.reply.rows) : 0
+    const rows = isRows ? outcome.reply.rows : undefined
+    const bytes = rows ? rowsBytes(rows) : 0
     if (isRows)
       this.host.replica.environment.meters.cacheReads[this.hasReadEngine ? 'miss' : 'hit']++
     if (bytes <= RESPONSE_BYTES_MAX) call.onReadOutcome(outcome)
-    else call.onReadOutcome(rejected('ANSWER_TOO_LARGE', responseTooLarge(bytes).message))
+    else
+      call.onReadOutcome(
+        rejected('ANSWER_TOO_LARGE', responseTooLarge(bytes, oversizedKey(rows!)).message),
+      )
   }
 
   redirect(): void {
