@@ -20,7 +20,7 @@ describe('the clocks of a history', () => {
     const commits = []
     for (const actor of actors) {
       const kv = await sdk.connect(actor)
-      const session = kv.offlineSession()
+      const session = kv.offlineSession({ wallMicros: () => cluster.time.nowMs * 1000 })
       await run(session.fetch(kv, [key]))
       session.listAppend(key, [actor])
       commits.push(() => session.commit(kv))

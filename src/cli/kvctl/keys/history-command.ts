@@ -3,6 +3,7 @@ import type { KvctlCommand } from '../common/command.ts'
 import type { KeyHistory, KeyVersion } from '../../../client/index.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
+import { clockLine } from './clock-text.ts'
 import { AT_FLAG, readOptions, type ReadFlags } from './read-flags.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import { jsonOfValue, valueCell } from '../../../syntax/values.ts'
@@ -15,13 +16,14 @@ interface HistoryFlags extends ReadFlags {
 export function addHistoryCommand(program: KvctlCommand): void {
   program
     .command('history <key>')
-    .description('list the versions of a key with their timestamps, authors and values')
+    .description('list the versions of a key with their timestamps, authors, values and clocks')
     .option('--limit <count>', 'maximum number of versions to list, newest first', '20')
     .option(...AT_FLAG)
     .epilog(
       `
 The keyspace's retention determines how far history goes back. Use "kvctl get KEY --at TIME" to
-read one of these versions.
+read one of these versions. The table shows the newest entries of each vector clock, with times in
+UTC, and -o json has all of them.
 
 Examples:
   kvctl history greeting
@@ -45,12 +47,18 @@ function printHistory(output: Output, key: string, { versions, complete }: KeyHi
       { title: 'version', text: ({ timestamp }) => String(timestamp), right: true },
       { title: 'author', text: ({ author }) => author },
       { title: 'value', text: shownValue },
+      {
+        title: 'clock',
+        text: ({ clock, timestamp }) => (clock ? clockLine(clock, timestamp) : ''),
+      },
     ],
-    data: ({ timestamp, value, author, expiry }) => ({
+    data: ({ timestamp, value, author, expiry, clock }) => ({
       timestamp,
       author,
       ...(value === undefined ? { deleted: true } : { value: jsonOfValue(value) }),
       ...(expiry === 0 ? {} : { expiry }),
+      ...(clock === undefined ? {} : { clock: clock.counters }),
+      ...(clock?.dropped ? { clockDropped: clock.dropped } : {}),
     }),
     name: ({ timestamp }) => String(timestamp),
     empty: `"${key}" has no retained versions`,

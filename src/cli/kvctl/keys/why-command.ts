@@ -15,7 +15,9 @@ import {
   describeValue,
 } from '../../../versions/describe.ts'
 import { typedValue } from '../../../client/wire/values.ts'
+import { clockTable } from './clock-text.ts'
 import { explainConflict } from './conflict-text.ts'
+import { baseFromHistory } from './seen-writes.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
@@ -33,7 +35,7 @@ const MERGED_BYTES_MAX = 400
 export function addWhyCommand(program: KvctlCommand): void {
   program
     .command('why <key>')
-    .description('explain the recent conflicts of a key: both sides, the reason and the outcome')
+    .description('explain the recent conflicts of a key: both sides, their clocks and the outcome')
     .option('--limit <count>', 'maximum number of conflicts to explain, newest first', '5')
     .option(
       '--at <time>',
@@ -41,6 +43,9 @@ export function addWhyCommand(program: KvctlCommand): void {
     )
     .epilog(
       `
+The table of vector clocks has a column for each actor. "store" stands for all online writes, and
+a counter is the time of a write, in UTC. A * marks an entry that the other side had not seen.
+
 Examples:
   kvctl why shopping
   kvctl why shopping --limit 1 -o json
@@ -52,21 +57,29 @@ Examples:
       const at = flags.at === undefined ? undefined : parseMoment(flags.at)
       const kv = await session.kv()
       const history = await kv.conflicts(key, { limit, ...(at === undefined ? {} : { at }) })
-      printHistory(session.output, key, history)
+      const bases = new Map<LoggedConflict, ConflictSide | undefined>()
+      for (const conflict of session.output.format === 'name' ? [] : history.conflicts) {
+        bases.set(conflict, await baseFromHistory(kv, conflict, at !== undefined))
+      }
+      printHistory(session.output, key, history, bases)
     })
 }
 
-/** Exported for tests. */
+/**
+ * Exported for tests.
+ * @param bases those that the log lacks and the key's history has
+ */
 export function printHistory(
   output: Output,
   key: KeyInput,
   { conflicts, since }: ConflictHistory,
+  bases: ReadonlyMap<LoggedConflict, ConflictSide | undefined> = new Map(),
 ): void {
   if (output.structured) {
     output.data({
       key: jsonOfKey(key),
       since,
-      conflicts: conflicts.map((each) => conflictData(each, output)),
+      conflicts: conflicts.map((each) => conflictData(each, bases.get(each), output)),
     })
     return
   }
@@ -82,10 +95,13 @@ export function printHistory(
     output.line(output.paint('dim', `no conflicts recorded for "${nameOfKey(key)}"; ${reach}`))
     return
   }
-  conflicts.forEach((conflict) => {
+  conflicts.forEach((logged) => {
+    const conflict = { ...logged, base: logged.base ?? bases.get(logged) }
     output.line(output.paint('bold', headline(conflict)))
     output.line('')
     output.line(explainConflict(conflict, output.hints, conflict.at))
+    output.line('')
+    for (const line of clockTable(conflict)) output.line(line && `  ${line}`)
     for (const line of mergedLines(conflict)) output.line(line)
     output.line('')
   })
@@ -119,7 +135,11 @@ function mergedLines({ base, merged }: LoggedConflict): string[] {
   ]
 }
 
-function conflictData(conflict: LoggedConflict, { hints }: Output): object {
+function conflictData(
+  conflict: LoggedConflict,
+  foundBase: ConflictSide | undefined,
+  { hints }: Output,
+): object {
   const { at, outcome, policy, relation, reason, detail, base, theirs, mine, merged } = conflict
   const { fields, fieldCount, recreatedAt } = conflict
   const { client, sequence, expiry } = conflict.id
@@ -134,6 +154,7 @@ function conflictData(conflict: LoggedConflict, { hints }: Output): object {
     ...(fields === undefined ? {} : { fields, fieldCount: fieldCount ?? 0 }),
     ...(recreatedAt === undefined ? {} : { recreatedAt }),
     base: base === undefined ? null : sideData(base),
+    ...(foundBase === undefined ? {} : { baseFromHistory: sideData(foundBase) }),
     theirs: theirs === undefined ? null : sideData(theirs),
     mine: sideData(mine),
     ...(merged === undefined ? {} : { merged: sideData(merged) }),
@@ -154,6 +175,7 @@ function sideData(side: ConflictSide): object {
     author,
     truncated,
     clock,
+    ...(clockDropped === 0 ? {} : { clockDropped }),
     clockText: describeClock({ actors, counters, dropped: clockDropped }),
   }
 }
