@@ -85,6 +85,10 @@ describe('console: documents', () => {
     await cluster.waitFor(kv.put('doc', { id: 2n ** 62n + 1n, text: '\u202e\n' }))
     const ref = { keyspace: 'default', key: 'doc' }
     const { current, history } = await cluster.waitFor(readKey(kv, new Hints('kvctl'), ref))
+    assert.deepEqual(
+      [current!, ...history].map(({ clock }) => clock),
+      [current!, ...history].map(({ timestamp }) => [{ actor: 'store', counter: timestamp }]),
+    )
     const compact = '{"id":4611686018427387905,"text":"\\u202e\\n"}'
     assert.equal(current!.value.text, '{\n  "id": 4611686018427387905,\n  "text": "\\u202e\\n"\n}')
     assert.deepEqual(

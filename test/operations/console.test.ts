@@ -174,6 +174,7 @@ describe('web console', () => {
     await see('This is the beginning of the value')
     await see(/^store /, '.clock')
     assert.equal(await rows('History').count(), 2)
+    assert.equal(await rows('History').locator('.clock', { hasText: 'store' }).count(), 2)
     await see(ESCAPED, '.author')
     await assertClean()
     await page.getByRole('link', { name: 'Conflicts of this key' }).click()

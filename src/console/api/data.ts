@@ -82,6 +82,10 @@ export interface Version {
   /** 0 = never. */
   readonly expiry: number
   readonly value: ShownValue
+  /** Newest first; null if the node does not report it. */
+  readonly clock: readonly ClockEntry[] | null
+  /** Entries up to this counter have been pruned; 0 = none. */
+  readonly clockDropped: number
 }
 
 /** The fields in which a document differs from its previous version. */
@@ -93,7 +97,7 @@ export interface FieldChanges {
 
 export interface KeyDetail {
   /** Null if the key has no value. */
-  readonly current: (Version & { readonly clock: readonly ClockEntry[] }) | null
+  readonly current: Version | null
   /** Newest first. `changes` is null unless a version and the next in the list are documents. */
   readonly history: readonly (Version & { readonly changes: FieldChanges | null })[]
   readonly isHistoryComplete: boolean

@@ -1,10 +1,10 @@
 /** The Data page: keyspaces, one key, and hot keys. */
 import type { Hints } from '../../../base/hints.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
-import type { Entry, KeyVersion } from '../../../client/index.ts'
+import type { KeyVersion } from '../../../client/index.ts'
+import { clockOf } from '../../../client/wire/clocks.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOfName } from '../../../syntax/key-names.ts'
-import { peekContext } from '../../../versions/context.ts'
 import { POLICIES } from '../../../versions/version.ts'
 import type * as api from '../../api/data.ts'
 import { allows, namedKeyspaces, readablePrefixes } from '../permissions.ts'
@@ -58,7 +58,10 @@ export async function readKey(
   ])
   return {
     current: entry
-      ? { ...versionOf(entry, shownValue(entry.value, VALUE_LENGTH)), clock: clockOf(entry) }
+      ? versionOf(
+          { ...entry, clock: clockOf(entry.context) },
+          shownValue(entry.value, VALUE_LENGTH),
+        )
       : null,
     history: versions.map((version, at) => ({
       ...versionOf(version, previewOf(version.value)),
@@ -69,13 +72,18 @@ export async function readKey(
   }
 }
 
-function versionOf({ timestamp, author, expiry }: KeyVersion, value: api.ShownValue): api.Version {
-  return { timestamp, expiry, author: shortened(author), value }
-}
-
-function clockOf({ context }: Entry): api.ClockEntry[] {
-  const { actors = [], counters = [] } = peekContext(context)?.clock ?? {}
-  return clockEntries(actors.map((actor, at) => [actor, counters[at]!] as const))
+function versionOf(
+  { timestamp, author, expiry, clock }: KeyVersion,
+  value: api.ShownValue,
+): api.Version {
+  return {
+    timestamp,
+    expiry,
+    author: shortened(author),
+    value,
+    clock: clock ? clockEntries(Object.entries(clock.counters)) : null,
+    clockDropped: clock?.dropped ?? 0,
+  }
 }
 
 export async function readHotKeys(admin: AdminReader): Promise<api.HotKey[]> {

@@ -1,11 +1,13 @@
 /** One key: its value, vector clock and history. */
 import type { VNode } from 'preact'
-import type { FieldChanges, KeyDetail } from '../../api/data.ts'
+import type { FieldChanges, KeyDetail, Version } from '../../api/data.ts'
 import { useApi } from '../lib/api.ts'
 import { bytes, exactTime, time, UNKNOWN } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { Card, Command, Empty, Facts, Loaded, Table } from '../parts/basics.tsx'
 import { Clock, Preview, ValueText } from '../parts/value.tsx'
+
+const CLOCK_ENTRIES_SHOWN = 3
 
 export function KeyCard({
   keyspace,
@@ -32,7 +34,7 @@ export function KeyCard({
 
 function Current({ current, command }: KeyDetail): VNode {
   if (current === null) return <Empty>This key has no value.</Empty>
-  const { value, author, timestamp, expiry, clock } = current
+  const { value, author, timestamp, expiry } = current
   return (
     <>
       <ValueText value={value} />
@@ -48,7 +50,7 @@ function Current({ current, command }: KeyDetail): VNode {
           ['Written', time(timestamp)],
           ['Author', author || UNKNOWN],
           ['Expires', expiry === 0 ? 'never' : time(expiry)],
-          ['Vector clock', <Clock clock={clock} />],
+          ['Vector clock', <VersionClock {...current} />],
         ]}
       />
     </>
@@ -58,20 +60,46 @@ function Current({ current, command }: KeyDetail): VNode {
 function History({ history, isHistoryComplete }: KeyDetail): VNode {
   return (
     <>
-      <Table label="History" headings={['History', 'Author', 'Value']} class="short">
-        {history.map(({ timestamp, author, value, changes }) => (
+      <Table
+        label="History"
+        headings={['History', 'Author', 'Value and vector clock']}
+        class="short"
+      >
+        {history.map(({ timestamp, author, value, changes, ...clock }) => (
           <tr key={timestamp}>
             <td title={`Version ${timestamp}`}>{exactTime(timestamp)}</td>
             <td class="author">{author || UNKNOWN}</td>
             <td class="fill">
               <Preview value={value} />
               {changes && <Changes {...changes} />}
+              <VersionClock {...clock} />
             </td>
           </tr>
         ))}
       </Table>
       {!isHistoryComplete && <p class="note">Older versions exist; kvctl history lists them.</p>}
     </>
+  )
+}
+
+/** Shows the newest entries, and the others on request. */
+function VersionClock({
+  clock,
+  clockDropped,
+}: Pick<Version, 'clock' | 'clockDropped'>): VNode | null {
+  if (clock === null) return null
+  const older = clock.slice(CLOCK_ENTRIES_SHOWN)
+  return (
+    <div class="version-clock">
+      <Clock clock={clock.slice(0, CLOCK_ENTRIES_SHOWN)} />
+      {older.length > 0 && (
+        <details>
+          <summary>{older.length} more</summary>
+          <Clock clock={older} />
+        </details>
+      )}
+      {clockDropped > 0 && <small>pruned up to {exactTime(clockDropped)}</small>}
+    </div>
   )
 }
 
