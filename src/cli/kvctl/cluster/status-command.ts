@@ -14,6 +14,9 @@ import { healthOf } from '../../../console/server/cluster/snapshot.ts'
 
 type Status = wire.StatusResponse.$Properties
 
+/** The table shows deviations once some node's share of the data has this many bytes. */
+const SHARE_BYTES_MIN = 1 << 20
+
 const HEALTH_COLORS = {
   healthy: 'green',
   degraded: 'yellow',
@@ -92,6 +95,7 @@ export function printStatus(
       'shards',
       `${status.shardsWithLeader ?? 0} of ${status.shards ?? 0} with a leader${unknown}, ${status.underReplicated ?? 0} under-replicated${replicas}`,
     ],
+    ...leaderRows(status, nodes),
     ...sharingRows(status),
     ...moves.map((text, at): [string, string] => [at === 0 ? 'rebalancing' : '', printable(text)]),
     ...noticeRows('in progress', status, (kind) => kind !== 'distant'),
@@ -108,7 +112,21 @@ export function printStatus(
   const [first, ...others] = problems
   if (first !== undefined) rows.splice(1, 0, ['problems', first], ...others.map(unnamed))
   for (const [name, text] of rows) output.line(`${output.paint('dim', name.padEnd(11))} ${text}`)
-  output.list({ ...NODES, rows: nodes })
+  output.list({ ...NODES, rows: withoutTinyShares(nodes) })
+}
+
+/** In a cluster that is nearly empty, a single key would show as a large deviation. */
+function withoutTinyShares(nodes: readonly Node[]): readonly Node[] {
+  const isTiny = nodes.every(({ shareBytes }) => (shareBytes ?? 0) < SHARE_BYTES_MIN)
+  return isTiny ? nodes.map((node) => ({ ...node, shareBytes: 0 })) : nodes
+}
+
+/** Gathered leaders look like an imbalance (docs/operations/manage.md "Leaders"). */
+function leaderRows({ shards, nodesUp }: Status, nodes: readonly Node[]): [string, string][] {
+  const leader = nodes.find(({ leaders }) => leaders === shards)
+  if (leader === undefined || (shards ?? 0) < 2 || (nodesUp ?? 0) < 2) return []
+  const why = 'by default this is intended at low load, and makes writes faster'
+  return [['leaders', `node ${leader.id ?? 0} leads every shard; ${why}`]]
 }
 
 /** A host is up if any of its nodes is. Empty unless some host has several nodes. */

@@ -196,7 +196,8 @@ class DevCluster {
       `${output.paint('green', '✔')} ${output.paint('bold', what)}  (cluster ${plan.clusterId})`,
     )
     for (const { plan: node, id, pid } of this.cluster.nodes) {
-      output.line(`  node ${id}  ${node.listen}  http://${node.http}  pid ${pid ?? 0}`)
+      const metrics = `http://${node.http}/metrics`
+      output.line(`  node ${id}  ${node.listen}  metrics at ${metrics}  pid ${pid ?? 0}`)
     }
     const apis = this.cluster.nodes.map(apiUrlOf)
     output.line(`  HTTP API at ${apis.join(', ')}`)
