@@ -18,6 +18,7 @@ export function forCluster(text: string, basePort: number): string {
 export function shapeOf(text: string): string {
   return text
     .replaceAll(/\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?Z?/g, 'TIME')
+    .replaceAll(/\b\d\d:\d\d:\d\d\.\d{6}\b/g, 'TIME')
     .replaceAll(/\b\d{12,}\b/g, 'VERSION')
     .replaceAll(/\b(?:[0-9a-f]{16}|[0-9a-f]{32})\b/g, 'ID')
     .replaceAll(/^(placement|growth) .*$/gm, '$1')

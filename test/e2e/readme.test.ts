@@ -47,6 +47,8 @@ interface Step {
 interface Scene {
   readonly command: RegExp
   readonly before?: readonly string[]
+  /** The page whose last program must have run. */
+  readonly after?: string
   readonly exit?: number
   /** Arguments that make the command exit after the output shown, or soon after. */
   readonly more?: string
@@ -80,6 +82,7 @@ const SCENES: readonly Scene[] = [
     ],
     more: ' --limit 4',
   },
+  { command: /^why cart/, after: 'README.md' },
   // The cluster did not exist ten minutes ago.
   { command: /^get greeting --at -10m/, exit: 3 },
 ]
@@ -104,10 +107,14 @@ function examplesOf(markdown: string): { code: string; shown: string | undefined
   return [...blocks].map(([, code, shown]) => ({ code: code!, shown }))
 }
 
-/** `…` on a line of its own stands for the rest. */
+/** `…` on the first line stands for the beginning, and on the last line for the rest. */
 function assertShown(printed: string, shown: string, scene: Scene | undefined): void {
   const expected = shapeOf(shown).split('\n')
   const lines = shapeOf(printed).split('\n')
+  if (expected[0] === '…') {
+    expected.shift()
+    lines.splice(0, lines.indexOf(expected[0]))
+  }
   const isBeginning = expected.at(-1) === '…'
   if (isBeginning) expected.pop()
   if (isBeginning || scene?.more !== undefined) lines.length = expected.length
@@ -115,11 +122,17 @@ function assertShown(printed: string, shown: string, scene: Scene | undefined): 
   assert.deepEqual(lines, expected)
 }
 
+/** Replaces the store's name and the counters of printed vector clocks. */
+function withoutClocks(text: string): string {
+  return text.replaceAll(/'@[^']+'(?=: )/g, 'STORE').replaceAll(/(?<=: )\d{16}\b/g, 'COUNTER')
+}
+
 describe('the README and the guides', () => {
   const home = process.cwd()
   let directory = ''
   let basePort = 0
   let dev: Child
+  const outputs = new Map<string, string>()
 
   before(async () => {
     directory = mkdtempSync(join(tmpdir(), 'ringkv-readme-'))
@@ -163,6 +176,19 @@ describe('the README and the guides', () => {
     }
   }
 
+  /** Returns the output of a program on the page at `path`. Each program runs only once. */
+  async function runExample(path: string, code: string): Promise<string> {
+    if (outputs.has(code)) return outputs.get(code)!
+    const file = join(directory, 'example.mjs')
+    // The README tells its reader to run the programs as JavaScript.
+    const loader = path === 'README.md' ? 'js' : 'ts'
+    writeFileSync(file, (await transform(forCluster(code, basePort), { loader })).code)
+    const example = new Child(file, [])
+    assert.equal((await example.exit()).code, 0, example.stderr)
+    outputs.set(code, example.stdout)
+    return example.stdout
+  }
+
   /** The key's current context, which replaces the abbreviated one on the page. */
   async function contextOf(key: string): Promise<string> {
     const { printed } = await kvctl(`get ${key} -o json`)
@@ -172,6 +198,8 @@ describe('the README and the guides', () => {
   for (const { command, shown } of PAGES.flatMap(({ markdown }) => stepsOf(markdown))) {
     it(`show the output of kvctl ${command}`, async () => {
       const scene = SCENES.find((each) => each.command.test(command))
+      const earlier = PAGES.find(({ path }) => path === scene?.after)
+      if (earlier) await runExample(earlier.path, examplesOf(earlier.markdown).at(-1)!.code)
       let context = ''
       for (const line of scene?.before ?? []) {
         assert.equal((await kvctl(line)).exit, 0, line)
@@ -195,14 +223,7 @@ describe('the README and the guides', () => {
   for (const { path, markdown } of PAGES) {
     for (const [index, { code, shown }] of examplesOf(markdown).entries()) {
       it(`show the output of example ${index + 1} in ${path}`, async () => {
-        const source = forCluster(code, basePort)
-        const file = join(directory, 'example.mjs')
-        // The README tells its reader to run the programs as JavaScript.
-        const loader = path === 'README.md' ? 'js' : 'ts'
-        writeFileSync(file, (await transform(source, { loader })).code)
-        const example = new Child(file, [])
-        assert.equal((await example.exit()).code, 0, example.stderr)
-        assert.equal(example.stdout, shown)
+        assert.equal(withoutClocks(await runExample(path, code)), shown && withoutClocks(shown))
       })
     }
   }

@@ -165,6 +165,7 @@ describe('installing the npm packages', () => {
         'docs',
         'examples',
         'proto',
+        'src',
         'LICENSE',
         'NOTICE',
         'README.md',
