@@ -71,6 +71,8 @@ function noEdits() {
     overwrite: '',
     /** The tags that it has left out on purpose. */
     removed: new Set<number>(),
+    /** The tags of its own puts and edits, unless a later put or delete has replaced them. */
+    own: new Set<number>(),
     hasWaited: new Set<string>(),
     /** The TTL of its put has passed, by the cluster's clock or its own. */
     hasExpired: false,
@@ -208,13 +210,16 @@ export class Run {
     else if (step === 'delete') {
       session.delete(key)
       removed = [...visible, ...this.tagsOf(this.fetched?.value)]
+      edits.own.clear()
     } else {
       const tags = [...(step === 'put of another value' ? [] : shown), ++this.tag]
       session.put(key, type.of(tags), step === 'put with TTL' ? { ttlMs: TTL_MS } : {})
       removed = visible.filter((tag) => !tags.includes(tag))
       edits.added = new Set(tags)
+      edits.own = new Set(tags.filter((tag) => edits.own.has(tag)))
     }
     for (const tag of removed) edits.removed.add(tag)
+    if (step !== 'remove' && step !== 'delete') edits.own.add(this.tag)
     edits.steps.add(step)
     if (OVERWRITES.includes(step)) Object.assign(edits, { overwrite: step, hasExpired: false })
   }
@@ -253,15 +258,16 @@ export class Run {
     await this.readStored()
     this.results.push({ outcome, stored: this.describeStored() })
     const isConflict = outcome.startsWith('CONFLICT')
-    this.check(before, isConflict)
+    this.check(before, outcome)
     if (isConflict) return false
     this.edits = noEdits()
     this.hasRead()
     return true
   }
 
-  private check(before, isConflict: boolean): void {
+  private check(before, outcome: string): void {
     const { stored: after, edits, missed, fetched } = this
+    const isConflict = outcome.startsWith('CONFLICT')
     const [had, has] = [this.tagsOf(before?.value), this.tagsOf(after?.value)]
     const isLww = this.sequence.policy === 'lww'
     const isSeenExpiry =
@@ -276,7 +282,12 @@ export class Run {
       edits.hasWaited.has('retention passes') ||
       (this.isBrief(fetched) && edits.hasWaited.has('TTL passes')) ||
       (this.isBrief(fetched) && this.aheadMicros > 0 && hasPut)
+    const mayHaveExpired =
+      (edits.steps.has('put with TTL') || this.isBrief(fetched)) &&
+      (edits.hasWaited.size > 0 || edits.hasExpired || edits.expired.size > 0)
+    const lacksOwn = [...edits.own].some((tag) => !has.includes(tag) && !edits.removed.has(tag))
     const violations = {
+      'an edit is lost': lacksOwn && !isConflict && outcome !== 'LOST' && !mayHaveExpired,
       '1: a tag is counted twice': new Set(has).size < has.length,
       '2: a value disappears': isGone && edits.overwrite !== 'delete' && !isSeenExpiry,
       '2: a tag disappears': after !== undefined && losesTag && !isSeenExpiry && !isLww,
@@ -321,13 +332,13 @@ export class Run {
   }
 }
 
-function codeOf(error): string {
+export function codeOf(error): string {
   if (error.code === undefined) throw error
   return [error.code, error.details?.conflicts?.[0]?.reason].join(' ').trim()
 }
 
 /** Runs sequences on a new cluster. Those that wait alike run together, each on its own key. */
-async function* runAll(rig, sequences: readonly Sequence[]): AsyncGenerator<Run> {
+async function* runAll(rig, Kind, sequences: readonly Sequence[]): AsyncGenerator<Run> {
   const { RigCluster, RigSdk, release } = rig
   const cluster = await RigCluster.started({ nodes: 1, release, settings: { initialShards: 1 } })
   const { placement } = cluster.node(1).node.membership
@@ -343,7 +354,7 @@ async function* runAll(rig, sequences: readonly Sequence[]): AsyncGenerator<Run>
   for (const [at, sequence] of sequences.entries()) {
     const waits = sequence.steps.filter((step) => step in WAITS).join()
     if (!groups.has(waits)) groups.set(waits, [])
-    groups.get(waits)!.push(new Run(sequence, clients, `key-${at}`, nowMicros))
+    groups.get(waits)!.push(new Kind(sequence, clients, `key-${at}`, nowMicros))
   }
   for (const group of groups.values()) {
     while (group.length > 0) {
@@ -377,23 +388,29 @@ async function runTogether(cluster, runs: readonly Run[]): Promise<void> {
  * @param rig `RigCluster`, `RigSdk` and, optionally, a `release`
  * @param steps the first steps of every sequence, which do not count either
  */
-export async function* enumerate(
+export function enumerate(rig, type: string, policy: string, depth: number, steps: string[] = []) {
+  const first = STARTS.map((start) => ({ type, policy, start, steps }))
+  // The last step must leave something to commit, and a commit follows it anyway.
+  const mayBeLast = (run: Run, step: string): boolean =>
+    EDITS.includes(step) || (run.isPending && step !== 'commit')
+  return explore(rig, Run, first, depth, mayBeLast)
+}
+
+/** Runs `sequences` with the class `Kind`, and then their continuations, `depth` rounds in all. */
+export async function* explore(
   rig,
-  type: string,
-  policy: string,
+  Kind,
+  sequences: readonly Sequence[],
   depth: number,
-  steps: string[] = [],
+  mayBeLast: (run: Run, step: string) => boolean,
 ) {
-  let sequences: Sequence[] = STARTS.map((start) => ({ type, policy, start, steps }))
   for (let length = 1; length <= depth; length++) {
     const longer: Sequence[] = []
-    for await (const run of runAll(rig, sequences)) {
+    for await (const run of runAll(rig, Kind, sequences)) {
       yield run
       if (length === depth) continue
       for (const step of run.next) {
-        // The last step must leave something to commit, and a commit follows it anyway.
-        const isUseful = EDITS.includes(step) || (run.isPending && step !== 'commit')
-        if (length + 1 < depth || isUseful)
+        if (length + 1 < depth || mayBeLast(run, step))
           longer.push({ ...run.sequence, steps: [...run.sequence.steps, step] })
       }
     }

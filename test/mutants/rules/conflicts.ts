@@ -9,6 +9,7 @@ const DELETIONS = 'test/cluster/conflicts/unseen-deletions.test.ts'
 const ACTUAL = 'test/cluster/conflicts/actual-deletions.test.ts'
 const SEQUENCES = 'test/cluster/conflicts/offline-sequences.test.ts'
 const MODEL = 'test/cluster/conflicts/conflict-model.test.ts'
+const TWO = 'test/cluster/conflicts/offline-two-sessions.test.ts'
 const OFFLINE = 'test/cluster/conflicts/offline-session.test.ts'
 
 export const CONFLICTS: MutantGroup = {
@@ -261,6 +262,78 @@ export const CONFLICTS: MutantGroup = {
       find: 'maybeSentThrough: newestMaybeSent(before)',
       put: 'maybeSentThrough: 0',
       caughtBy: { tests: [LATE] },
+    },
+    {
+      name: 'unsent-edit-taken-as-stored',
+      rule: 'redo skips an edit only if a commit of this session has stored it',
+      where: 'src/client/api/offline/offline-stored.ts',
+      find: 'if (isOwnEvent(pending, event)) {',
+      put: 'if (isOwnEvent(pending, event) || !event.isPruned) {',
+      caughtBy: { tests: [TWO] },
+    },
+    {
+      name: 'undecided-edit-replayed',
+      rule: 'redo fails if a later commit of the actor may include an exported edit',
+      where: 'src/client/api/offline/offline-stored.ts',
+      find: 'if (hasCopy && !isPruned) return true',
+      put: 'if (hasCopy && !isPruned) return false',
+      caughtBy: { tests: [TWO] },
+    },
+    {
+      name: 'export-taken-as-unsent',
+      rule: 'an import may have committed an edit that was exported',
+      where: 'src/client/api/offline/offline-session.ts',
+      find: 'this.keys.set(id, exported(state))',
+      put: 'this.keys.set(id, { ...exported(state), exportedThrough: 0 })',
+      caughtBy: { tests: [TWO] },
+    },
+    {
+      name: 'equal-dot-taken-as-proof',
+      rule: "a commit is the session's own only if its version is what the edit would have written",
+      where: 'src/client/api/offline/offline-recognize.ts',
+      find: 'resultsIn(each, event) ?? maybeSent',
+      put: 'resultsIn(each, event) !== undefined || maybeSent',
+      caughtBy: { tests: [TWO] },
+    },
+    {
+      name: 'tie-found-after-writing',
+      rule: "a commit of several keys writes none if one edit has the dot of another session's",
+      where: 'src/client/api/offline/offline-commit.ts',
+      find: 'if (ties.size > 0) throw tieError(ties, states)',
+      put: 'if (ties.size < 0) throw tieError(ties, states)',
+      caughtBy: { tests: [TWO] },
+    },
+    {
+      name: 'tie-reported-as-applied',
+      rule: 'an edit that the store took for a repetition of another stays pending',
+      where: 'src/client/api/offline/offline-ties.ts',
+      find: 'if (result.timestamp === timestamp) return',
+      put: 'if (result.timestamp <= timestamp) return',
+      caughtBy: { tests: [TWO] },
+    },
+    {
+      name: 'concurrent-tie-unnoticed',
+      rule: 'a commit of several keys checks afterwards that each was written',
+      where: 'src/client/api/offline/offline-ties.ts',
+      find: 'read.timestamp < timestamp',
+      put: 'read.timestamp > timestamp',
+      caughtBy: { tests: [TWO] },
+    },
+    {
+      name: 'clamped-export-redone',
+      rule: 'an exported edit that is dated ahead may have been committed under any earlier date',
+      where: 'src/client/api/offline/offline-key.ts',
+      find: 'first <= copied ? earliest : dot',
+      put: 'first <= copied ? dot : dot',
+      caughtBy: { tests: [TWO] },
+    },
+    {
+      name: 'refused-dot-kept',
+      rule: 'a dot in doubt that is too far ahead does not block later commits',
+      where: 'src/client/api/offline/offline-key.ts',
+      find: 'dot <= now + REFUSED_AHEAD_MICROS',
+      put: 'dot <= now * REFUSED_AHEAD_MICROS',
+      caughtBy: { tests: [SEQUENCES] },
     },
     {
       name: 'offline-edit-restores-expiry',

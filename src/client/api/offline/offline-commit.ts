@@ -21,12 +21,14 @@ import {
   followsExpiry,
   idOf,
   isOverwrite,
+  markSent,
   trailOf,
   type OfflineKeyState,
 } from './offline-key.ts'
 import { clusterHas } from './offline-fetch.ts'
 import { findOrders, type FoundOrder } from './offline-order.ts'
 import { readStoredRules } from './offline-rules.ts'
+import { TieCheck, tieError, type Ties } from './offline-ties.ts'
 
 /** The options for the edits that have none of their own. */
 export interface CommitDefaults {
@@ -34,25 +36,48 @@ export interface CommitDefaults {
   readonly merge?: MergeRules
 }
 
+export interface SentEdits {
+  readonly response: OneShotResult
+  /** The edits that the response reports as applied, although they had no effect. */
+  readonly ties: Ties
+}
+
+/** @param states the edits by `idOf`, before `markSent` */
 export async function sendEdits(
   core: ClientCore,
-  states: readonly OfflineKeyState[],
+  states: ReadonlyMap<string, OfflineKeyState>,
   defaults: CommitDefaults,
   options: CallOptions,
-): Promise<OneShotResult> {
+): Promise<SentEdits> {
   const deadlineMs = core.deadline(options)
   const remaining = (): CallOptions => {
     const timeoutMs = deadlineMs - core.dispatcher.nowMs()
     if (timeoutMs >= 1) return { ...options, timeoutMs }
     throw new RingKvError('DEADLINE', 'the timeout ran out before the edits were sent')
   }
+  const check = new TieCheck(core, states, remaining)
+  const ties = await check.beforeSending()
+  if (ties.size > 0) throw tieError(ties, states)
+  const edits = [...states.values()].map(markSent)
+  const response = await transactEdits(core, edits, defaults, deadlineMs, remaining)
+  return { response, ties: await check.after(response) }
+}
+
+async function transactEdits(
+  core: ClientCore,
+  states: readonly OfflineKeyState[],
+  defaults: CommitDefaults,
+  deadlineMs: number,
+  remaining: () => CallOptions,
+): Promise<OneShotResult> {
+  const { signal } = remaining()
   // An older cluster ignores `deletedAt`, and would merge such an edit as a second creation.
   const mustAbort =
     states.some(recreatesExpired) && !(await clusterHas(core, 'actualDeletions', remaining()))
   const edits = mustAbort ? states.map(withoutMergeAfterExpiry) : states
   const documents = states.filter(({ value }) => value?.type === 'json')
   const age = core.dispatcher.clusterClock.now()
-  const context = { core, age, deadlineMs, signal: options.signal, returnsTimestamp: false }
+  const context = { core, age, deadlineMs, signal, returnsTimestamp: false }
   /** The keys that other writes have changed after their order was found, by `idOf`. */
   const contended = new Set<string>()
   let lost: RingKvError | undefined
@@ -82,7 +107,7 @@ export async function sendEdits(
     } finally {
       reservation?.end()
     }
-    await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, options.signal)
+    await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, signal)
   }
 }
 

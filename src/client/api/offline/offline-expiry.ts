@@ -84,7 +84,7 @@ async function mayBeUnexpired(
 }
 
 /**
- * The operations to redo on `read`, whose newest dot of the actor is `known`. No expiry that has
+ * The operations to redo on `read`, whose newest dot of the session is `known`. No expiry that has
  * passed removes another writer's value: a put whose TTL is over takes the expiry of that value.
  * If an edit followed the expiry, the program has gone on without the put, which is then dropped.
  */

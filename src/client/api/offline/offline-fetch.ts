@@ -15,6 +15,7 @@ import type { OfflineVersion } from './offline-key.ts'
 
 export interface FetchedVersion extends KeyName {
   readonly read: OfflineVersion
+  readonly author: string
 }
 
 /** Returns one version per target, in no particular order. */
@@ -40,7 +41,16 @@ export async function readVersionAt(
   at: number,
   options: CallOptions,
 ): Promise<OfflineVersion> {
-  return (await readAt(core, [target], at, core.deadline(options), options.signal))[0]!.read
+  return (await readVersionsAt(core, [target], at, options))[0]!.read
+}
+
+export function readVersionsAt(
+  core: ClientCore,
+  targets: readonly KeyName[],
+  at: number,
+  options: CallOptions,
+): Promise<FetchedVersion[]> {
+  return readAt(core, targets, at, core.deadline(options), options.signal)
 }
 
 /** Asks a node for the cluster version. */
@@ -89,7 +99,8 @@ async function readAt(
       signal,
       ({ batchGet }) => {
         group.forEach(({ key }, index) => {
-          found.push({ keyspace, key, read: versionOf(batchGet?.rows?.[index] ?? {}) })
+          const row = batchGet?.rows?.[index] ?? {}
+          found.push({ keyspace, key, read: versionOf(row), author: row.author ?? '' })
         })
       },
     )

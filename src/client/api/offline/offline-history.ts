@@ -3,8 +3,8 @@ import { hasCode } from '../../../base/errors.ts'
 import { keyBytes, type Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { peekContext } from '../../../versions/context.ts'
-import { toUtf8 } from '../../../versions/json/text.ts'
 import type { Version } from '../../../versions/version.ts'
+import { decodeValue, typedValue } from '../../wire/values.ts'
 import type { ClientCore } from '../client-core.ts'
 import type { CallOptions } from '../options/options.ts'
 
@@ -12,10 +12,10 @@ const VERSIONS_PER_PAGE = 100
 
 export interface PastVersion extends Pick<
   Version,
-  'timestamp' | 'clock' | 'author' | 'editedSince' | 'prunedDot'
+  'timestamp' | 'clock' | 'author' | 'value' | 'editedSince' | 'prunedDot'
 > {
-  /** The canonical text of its document; empty for any other value. */
-  readonly text: string
+  /** Expiry timestamp; 0 = never. */
+  readonly expiry: number
 }
 
 /** All requests of one reader share a deadline. */
@@ -41,13 +41,13 @@ export class HistoryReader {
         const context = peekContext(row.context ?? new Uint8Array(0))
         if (context === undefined) return
         const { timestamp, clock } = context
-        const text = toUtf8(row.value?.json ?? '')
         const { author, editedSince, prunedDot: dot } = row
         yield {
           timestamp,
           clock,
           author: author ?? '',
-          text,
+          value: typedValue(decodeValue(row.value)),
+          expiry: row.expiry ?? 0,
           ...(editedSince ? { editedSince } : undefined),
           ...(dot && { prunedDot: { actor: dot.actor ?? '', counter: dot.counter ?? 0 } }),
         }

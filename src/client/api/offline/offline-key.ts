@@ -19,6 +19,9 @@ import type { MergeRules } from '../options/options.ts'
 import { edited as editedValue } from '../transactions/overlay.ts'
 import { extended, textOf, type Trail } from './offline-trail.ts'
 
+/** Under no setting does the store accept a dot that is this far ahead, in microseconds. */
+const REFUSED_AHEAD_MICROS = 300_000_000
+
 /** The version of a key as it was read. */
 export interface OfflineVersion {
   /** 0 = it had no version. */
@@ -80,6 +83,8 @@ export interface OfflineKeyState {
    * rebase, or by the run that exported the session. It is not exported.
    */
   readonly maybeSentThrough?: number
+  /** Operations first dated up to this are in an export, which an import may have committed. */
+  readonly exportedThrough?: number
 }
 
 /** Identifies a key within a session. */
@@ -165,7 +170,7 @@ export function isOverwrite({ op }: OfflineOperation): boolean {
   return op === 'put' || op === 'delete'
 }
 
-function endsValue(operation: OfflineOperation): operation is Ending {
+export function endsValue(operation: OfflineOperation): operation is Ending {
   return operation.op === 'delete' || operation.op === 'expire'
 }
 
@@ -253,19 +258,33 @@ export function afterCommit(
 
 /**
  * Clamps an edit's timestamps to `now`, the cluster time, after the device's clock ran ahead. Only
- * for an edit that was not sent, or that certainly had no effect.
+ * for an edit that was not sent, or that certainly had no effect. An import of the edit may have
+ * clamped it earlier, to an unknown time, so its first date becomes the earliest possible one.
  */
-export function withClampedDates(state: OfflineKeyState, now: number): OfflineKeyState {
+export function withClampedDates(before: OfflineKeyState, now: number): OfflineKeyState {
+  const state = withoutRefusedDots(before, now)
   const { edit, sent } = state
   if (edit === undefined || sent.includes(dotOf(edit))) return state
   const minTimestamp = greatestDot({ ...state, edit: undefined })
   const dot = Math.max(minTimestamp + 1, Math.min(dotOf(edit), now))
-  const operations = edit.operations.map((each) => ({
-    ...each,
-    date: Math.min(each.date, dot),
-    firstDate: Math.min(firstDateOf(each), dot),
-  }))
+  const { maybeSentThrough = 0, exportedThrough = 0 } = state
+  const copied = Math.max(maybeSentThrough, exportedThrough)
+  let earliest = minTimestamp + 1
+  const operations = edit.operations.map((each) => {
+    const first = firstDateOf(each)
+    if (first > maybeSentThrough) earliest = Math.min(Math.max(earliest, maybeSentThrough + 1), dot)
+    const firstDate = first <= dot ? first : first <= copied ? earliest : dot
+    if (first <= dot) earliest = Math.min(first + 1, dot)
+    return { ...each, date: Math.min(each.date, dot), firstDate }
+  })
   return { ...state, edit: { ...edit, operations } }
+}
+
+/** A dot that is in doubt would keep every later one ahead, although the store has refused it. */
+function withoutRefusedDots(state: OfflineKeyState, now: number): OfflineKeyState {
+  const sent = state.sent.filter((dot) => dot <= now + REFUSED_AHEAD_MICROS)
+  if (sent.length === state.sent.length) return state
+  return { ...state, sent, maybeSentThrough: newestMaybeSent(state) }
 }
 
 /**
@@ -275,16 +294,24 @@ export function imported(state: OfflineKeyState): OfflineKeyState {
   return state.edit === undefined ? state : { ...state, maybeSentThrough: dotOf(state.edit) }
 }
 
-function newestMaybeSent({ sent, maybeSentThrough = 0 }: OfflineKeyState): number {
+/** The state after an export. */
+export function exported(state: OfflineKeyState): OfflineKeyState {
+  if (state.edit === undefined) return state
+  return { ...state, exportedThrough: Math.max(state.exportedThrough ?? 0, dotOf(state.edit)) }
+}
+
+export function newestMaybeSent({ sent, maybeSentThrough = 0 }: OfflineKeyState): number {
   return Math.max(maybeSentThrough, sent.at(-1) ?? 0)
 }
 
-/** The timestamps under which pending operations may have reached the store. */
-export function doubtfulDates(state: OfflineKeyState): readonly number[] {
-  const newest = newestMaybeSent(state)
-  return (state.edit?.operations ?? [])
+/** The known dots under which the session, or an import of it, may have committed the key. */
+export function possibleDots(state: OfflineKeyState): readonly number[] {
+  const { edit, sent, maybeSentThrough = 0, exportedThrough = 0 } = state
+  const copied = Math.max(maybeSentThrough, exportedThrough)
+  const dates = (edit?.operations ?? [])
     .flatMap((operation) => [firstDateOf(operation), operation.date])
-    .filter((date) => date <= newest)
+    .filter((date) => date <= copied)
+  return [...sent, ...dates, maybeSentThrough].filter((dot) => dot > 0)
 }
 
 /** Whether the edit has only increments, list edits and patches, which keep the expiry. */
@@ -292,7 +319,7 @@ export function keepsExpiry({ operations }: OfflineEdit): boolean {
   return operations.every((each) => each.op !== 'put' && !endsValue(each))
 }
 
-/** The pending operations that a version lacks if its newest dot of the actor is `known`. */
+/** The pending operations that a version lacks if its newest dot of this session is `known`. */
 export function missingAfter(known: number, { edit }: OfflineKeyState): readonly DatedOperation[] {
   const missing = (edit?.operations ?? []).filter((operation) => firstDateOf(operation) > known)
   // The version itself tells whether a stored value has expired.
@@ -300,10 +327,10 @@ export function missingAfter(known: number, { edit }: OfflineKeyState): readonly
 }
 
 /**
- * The store has the operation if it has the actor's event with this timestamp or a later one,
- * because each event includes all that were sent before it.
+ * The store has the operation if it has an event of this session with this timestamp or a later
+ * one, because each event includes all that were sent before it.
  */
-function firstDateOf({ date, firstDate }: DatedOperation): number {
+export function firstDateOf({ date, firstDate }: DatedOperation): number {
   return firstDate ?? date
 }
 
@@ -327,7 +354,8 @@ export function rebased(
     }
     state = edited(state, again, edit ?? {})
   }
-  return { ...state, maybeSentThrough: newestMaybeSent(before) }
+  const { exportedThrough = 0 } = before
+  return { ...state, maybeSentThrough: newestMaybeSent(before), exportedThrough }
 }
 
 export function clockOf({ context }: OfflineVersion): VectorClock {

@@ -177,11 +177,12 @@ async function theirChanges(
   /** No edit in the versions that remain is later than this. */
   let bound = greatestCounter(clockOf(head))
   for await (const version of history.versionsFrom(head.timestamp)) {
-    if (newer !== undefined) changes.before(spanOfVersion(newer, version.clock), version.text)
+    const text = textOf(version.value)
+    if (newer !== undefined) changes.before(spanOfVersion(newer, version.clock), text)
     if (version.timestamp <= base.timestamp) return changes.spans
     newer = version
     bound = greatestCounter(version.clock)
-    bytes += version.text.length
+    bytes += text.length
     const isDecided = [...changes.unchanged.keys()].every((field) => mine.get(field)!.from > bound)
     if (isDecided || ++count >= VERSIONS_MAX || bytes >= HISTORY_BYTES_MAX) {
       newer = undefined

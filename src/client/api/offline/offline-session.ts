@@ -9,8 +9,8 @@
  * edit carries a timestamp of the session's actor, by which the store deduplicates it: a commit
  * whose response was lost can be repeated, even by a later run of the program.
  *
- * An actor may have only one session at a time, so two devices need two actors. A session is bound
- * to the first cluster that it is used with.
+ * Two devices need two actors. One device may have several sessions, whose edits of the same key
+ * conflict instead of merging. A session is bound to the first cluster that it is used with.
  */
 import { systemClock } from '../../../base/clock.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
@@ -29,7 +29,7 @@ import { KnownKeys } from '../options/known-keys.ts'
 import { refuseTransaction } from '../options/transaction-option.ts'
 import { expiryAfter } from '../writes/operations.ts'
 import { encodePolicy, type CallOptions, type MergeRules } from '../options/options.ts'
-import type { OneShotResult } from '../transactions/transact-once.ts'
+import type { OperationResult } from '../transactions/transact-once.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
 import {
   checkElements,
@@ -43,7 +43,7 @@ import {
   type Value,
 } from '../../wire/values.ts'
 import { OfflineClock } from './offline-clock.ts'
-import { sendEdits } from './offline-commit.ts'
+import { sendEdits, type SentEdits } from './offline-commit.ts'
 import {
   findUnexpired,
   operationsToRedo,
@@ -57,6 +57,7 @@ import { toJson, type OfflineState } from './offline-json.ts'
 import {
   greatestDot,
   edited,
+  exported,
   freshKey,
   isInDoubt,
   idOf,
@@ -71,6 +72,7 @@ import {
 } from './offline-key.ts'
 import { onCommitted, readCommitted } from './offline-later-edits.ts'
 import { storedDot } from './offline-stored.ts'
+import { tieError } from './offline-ties.ts'
 import { OfflineTurns } from './offline-turns.ts'
 
 /** Selects a keyspace. */
@@ -212,6 +214,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * and before a commit.
    */
   export(): string {
+    for (const [id, state] of this.keys) this.keys.set(id, exported(state))
     const keys = [...this.keys.values()]
     const { actor, clusterId } = this
     const keyspace = this.hasKeyspace ? this.keyspace : ''
@@ -254,8 +257,9 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * committing.
    * @throws `TYPE_MISMATCH`, `OVERFLOW` or `PATCH_FAILED` if an edit no longer applies; that key is
    *   left unchanged.
-   * @throws `CONFLICT` if it can no longer be determined whether an earlier commit stored an edit,
-   *   because the key's history no longer reaches back to it. That key is left unchanged.
+   * @throws `CONFLICT` if it cannot be determined whether an earlier commit stored an edit: the
+   *   key's history no longer reaches back to it, or the edit was exported and the actor has since
+   *   committed a later one that may include it. That key is left unchanged; use `takeTheirs`.
    */
   async redo(kv: Client, keys: readonly KeyInput[], options: FetchOptions = {}): Promise<void> {
     await this.turns.run(kv.core, options, (left) => this.rebase(kv, keys, { ...options, ...left }))
@@ -434,19 +438,22 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     this.clock.synchronize(kv.core.dispatcher.clusterClock.now())
     const batch = [...before].map(([id, state]) => ({ id, state: markSent(state) }))
     for (const { id, state } of batch) this.keys.set(id, state)
-    const response = await this.send(kv, batch, before, options)
-    const committed = batch.map(({ id, state }, at) => {
-      const result = response.results?.[at]
+    const { response, ties } = await this.send(kv, before, options)
+    this.markUnsent(ties.keys(), before)
+    const written = batch
+      .map((item, at) => ({ ...item, result: response.results?.[at] }))
+      .filter(({ id }) => !ties.has(id))
+    const committed = written.map(({ id, state, result }) => {
       const isMerged = result?.kind === 'written' && result.outcome === 'MERGED'
       const committedValue = isMerged ? typedValue(result.value) : state.value
       const after = afterCommit(this.keys.get(id)!, state, committedValue)
       this.keys.set(id, after)
       // Later edits start from this value.
-      return { id, state: after.edit === undefined ? after : state }
+      return { id, state: after.edit === undefined ? after : state, result }
     })
-    await this.refresh(kv, committed, response, options)
-    return batch.map(({ id, state }, at) => {
-      const result = response.results?.[at]
+    if (committed.length > 0) await this.refresh(kv, committed, options)
+    if (ties.size > 0) throw tieError(ties, before)
+    return written.map(({ id, state, result }) => {
       const { keyspace, key } = state
       const outcome = result?.kind === 'written' ? result.outcome : undefined
       return {
@@ -460,24 +467,23 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
 
   private async send(
     kv: Client,
-    batch: readonly BatchItem[],
     before: ReadonlyMap<string, OfflineKeyState>,
     options: OfflineCommitOptions,
-  ): Promise<OneShotResult> {
-    const states = batch.map(({ state }) => state)
+  ): Promise<SentEdits> {
     try {
-      return await sendEdits(kv.core, states, options, callOptions(options))
+      return await sendEdits(kv.core, before, options, callOptions(options))
     } catch (error) {
       // The commit certainly had no effect, so none of its dots has reached the store.
       if (error instanceof RingKvError && !isOutcomeUnknown(error)) {
-        for (const { id } of batch) {
-          const state = this.keys.get(id)!
-          this.keys.set(id, { ...state, sent: before.get(id)!.sent })
-        }
+        this.markUnsent(before.keys(), before)
         if (error.code === 'CLOCK_AHEAD') this.clampDates(kv.core.dispatcher.clusterClock.now())
       }
       throw error
     }
+  }
+
+  private markUnsent(ids: Iterable<string>, before: ReadonlyMap<string, OfflineKeyState>): void {
+    for (const id of ids) this.keys.set(id, { ...this.keys.get(id)!, sent: before.get(id)!.sent })
   }
 
   private clampDates(now: number): void {
@@ -493,7 +499,6 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   private async refresh(
     kv: Client,
     batch: readonly BatchItem[],
-    { results }: OneShotResult,
     options: OfflineCommitOptions,
   ): Promise<void> {
     const targets = batch.map(({ state }) => state)
@@ -503,8 +508,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
         const id = idOf({ keyspace, key })
         if (this.keys.get(id)?.edit === undefined) this.keys.set(id, freshKey(keyspace, key, read))
       }
-      const rebases = batch.map(async ({ id, state }, at) => {
-        const result = results?.[at]
+      const rebases = batch.map(async ({ id, state, result }) => {
         if (this.keys.get(id)!.edit === undefined || result?.kind !== 'written') return
         if (this.keys.get(id)!.read !== state.read) return
         const committed = await readCommitted(kv.core, state, result, callOptions(options))
@@ -614,6 +618,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
 interface BatchItem {
   readonly id: string
   readonly state: OfflineKeyState
+  readonly result: OperationResult | undefined
 }
 
 const NO_VERSION: OfflineVersion = {

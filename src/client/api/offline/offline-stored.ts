@@ -1,62 +1,87 @@
 /**
- * Determines which pending operations of a key an earlier commit has stored. The key's vector clock
- * normally tells. If the actor's entry may have been pruned, the clocks in the key's history tell.
+ * Determines which pending operations of a key an earlier commit has stored, for `redo`.
+ *
+ * The actor's counter in the key's clock does not tell. An actor can have several sessions, and a
+ * device's clock can go back, so a higher counter may belong to a commit that lacks the operation.
+ *
+ * | the operation | `redo` |
+ * | --- | --- |
+ * | was neither sent nor exported | replays it |
+ * | is in a commit that the session recognizes as its own (offline-recognize.ts) | skips it |
+ * | cannot be in any other commit that the actor has made since the key was read | replays it |
+ * | otherwise | fails |
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { keyText } from '../../../base/ids.ts'
-import { counterOf, offlineCounterSince } from '../../../versions/vector-clock.ts'
-import type { VectorClock } from '../../../versions/version.ts'
 import type { ClientCore } from '../client-core.ts'
 import type { CallOptions } from '../options/options.ts'
-import { HistoryReader, type PastVersion } from './offline-history.ts'
-import { clockOf, doubtfulDates, type OfflineKeyState, type OfflineVersion } from './offline-key.ts'
+import { eventsOfActor, type ActorEvent } from './offline-events.ts'
+import {
+  firstDateOf,
+  isOverwrite,
+  newestMaybeSent,
+  possibleDots,
+  withClampedDates,
+  type OfflineKeyState,
+  type OfflineVersion,
+} from './offline-key.ts'
+import { isOwnEvent, isSameValue } from './offline-recognize.ts'
+
+/** An edit that is dated further ahead may have got `CLOCK_AHEAD`, in microseconds. */
+const AHEAD_MICROS = 100_000
 
 /**
- * Returns the dot up to which `read`, a later version of the key, contains the pending operations;
- * 0 if it contains none. Throws `CONFLICT` if the store no longer has the evidence.
+ * Returns the dot up to which `head`, a later version of the key, contains the pending operations;
+ * 0 if it contains none. Throws `CONFLICT` if that cannot be decided.
  */
 export async function storedDot(
   core: ClientCore,
   actor: string,
-  state: OfflineKeyState,
-  read: OfflineVersion,
+  pending: OfflineKeyState,
+  head: OfflineVersion,
   options: CallOptions,
 ): Promise<number> {
-  const known = counterOf(clockOf(read), actor)
-  const dates = doubtfulDates(state)
-  if (known > 0 || dates.length === 0) return known
-  // Deleting a key that has no value does no harm, even for the second time.
-  if (read.value === undefined && state.edit?.operations.at(-1)?.op === 'delete') return 0
-  // The key was deleted and garbage-collected, and its clock with it.
-  if (read.timestamp === 0 && state.read.timestamp > 0) throw undetermined(state)
-  const droppedAtBase = clockOf(state.read).dropped
-  const mayHideEdit = ({ dropped }: VectorClock): boolean =>
-    dropped > droppedAtBase && dates.some((date) => date <= dropped)
-  if (!mayHideEdit(clockOf(read))) return 0
-  let newer: PastVersion | undefined
-  for await (const version of new HistoryReader(core, state, options).versionsFrom(
-    read.timestamp,
-  )) {
-    const { clock, prunedDot } = version
-    const counter = counterOf(clock, actor) || (prunedDot?.actor === actor ? prunedDot.counter : 0)
-    if (counter > 0) return counter
-    if (newer !== undefined && newer.clock.dropped > clock.dropped && !namesItsEdit(newer, clock)) {
-      // Below cluster version 12, a dot that its own write has pruned shows only as `dropped`.
-      // Neither sign is proof alone: dots can tie, and a lost write keeps the winner's author.
-      const isOwnDate = dates.includes(newer.clock.dropped)
-      const isOwnWrite = newer.author === actor
-      if (isOwnDate && isOwnWrite) return newer.clock.dropped
-      if (isOwnWrite || (isOwnDate && newer.author === version.author)) break
+  if (pending.edit === undefined) return 0
+  const dots = possibleDots(pending)
+  if (dots.length === 0) return 0
+  // Another run of the program may have committed such an edit under an earlier date.
+  const state = withClampedDates(pending, core.dispatcher.clusterClock.now() + AHEAD_MICROS)
+  const search = { actor, state, head, dots: [...dots, ...possibleDots(state)] }
+  const others: ActorEvent[] = []
+  let stored = 0
+  for await (const event of eventsOfActor(core, search, options)) {
+    if (isOwnEvent(pending, event)) {
+      stored = event.counter
+      break
     }
-    if (!mayHideEdit(clock)) return 0
-    newer = version
+    others.push(event)
   }
-  throw undetermined(state)
-}
-
-/** Whether a version shows which offline edit created it. `before` is its predecessor's clock. */
-function namesItsEdit({ clock, prunedDot }: PastVersion, before: VectorClock): boolean {
-  return prunedDot !== undefined || offlineCounterSince(clock, before) !== undefined
+  const operations = state.edit!.operations
+  // A put or delete replaces the operations before it, whether they are stored or not.
+  const missing = operations
+    .slice(Math.max(0, operations.findLastIndex(isOverwrite)))
+    .filter((each) => firstDateOf(each) > stored)
+  if (missing.length === 0) return stored
+  const first = firstDateOf(missing[0]!)
+  const overwrites = isOverwrite(missing[0]!)
+  // An edit that leaves the key as it is does no harm, even for the second time.
+  if (overwrites && isSameValue(state.value, head.value) && state.expiry === head.expiry)
+    return stored
+  if (head.value === undefined && missing.at(-1)!.op === 'delete') return stored
+  const maybeSent = first <= newestMaybeSent(state)
+  // The key was deleted and garbage-collected, and its clock with it.
+  if (maybeSent && head.timestamp === 0 && state.read.timestamp > 0) throw undetermined(state)
+  // An import of an export can add operations or redo them, and so commit under any later dot. A
+  // session that has only been exported replays a put or delete, which cannot be counted twice.
+  const { maybeSentThrough = 0, exportedThrough = 0 } = state
+  const hasCopy = first <= maybeSentThrough || (first <= exportedThrough && !overwrites)
+  const mayInclude = ({ counter, before, isPruned }: ActorEvent): boolean => {
+    if (counter < first) return false
+    if (hasCopy && !isPruned) return true
+    return maybeSent && (before === undefined || dots.includes(counter))
+  }
+  if (others.some(mayInclude)) throw undetermined(state)
+  return stored
 }
 
 function undetermined({ key }: OfflineKeyState): RingKvError {
