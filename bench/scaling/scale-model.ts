@@ -114,7 +114,7 @@ async function runProcesses(): Promise<void> {
     `${flags.seconds} s`,
   )
   const tables = [modelTable(costs), ...(mayThrottle ? [throttledTable(results)] : [])]
-  if (pages === undefined || process.exitCode) console.log([about, ...tables].join('\n\n'))
+  if (pages === undefined) console.log([about, ...tables].join('\n\n'))
   else {
     const chart = chartOf("Capacity by the busiest event loop's CPU time (a model)", costs)
     await pages.write('scale-model', about, ...tables, pages.plot('scale-model', chart))

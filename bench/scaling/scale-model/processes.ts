@@ -30,6 +30,7 @@ const NODE_FLAGS = [...slowerTimers(SHARE), '--slow-request', '0ms']
 const FILL = { inFlight: 16, rows: 500 }
 /** A sample begins once each caller has started this many operations, on average. */
 const UNCOUNTED_PER_CALLER = 3
+const SPREAD_WITHIN_MS = 45_000
 const WITHIN_MS = 900_000
 
 export interface Plan {
@@ -68,15 +69,14 @@ export async function measureProcesses(
   plan: Plan,
   isThrottled: boolean,
 ): Promise<Measured> {
-  const spreadLeaders = layout.shards !== 'default'
   const cluster = await startCluster({
     ...layout,
-    spreadLeaders,
     flags: NODE_FLAGS,
     startTimeoutMs: WITHIN_MS,
   })
   try {
     await kvctl(cluster, `config set loadSplitReplicas=0 splitMinBytes=${2 ** 34}`)
+    if (layout.shards !== 'default') await spreadLeaders(cluster)
     const pids = pidsOf(cluster)
     const kv = await cluster.connect({ timeoutMs: TIMEOUT_MS })
     const operations = operationsOf(kv, layout.nodes, new SeededRandom(1))
@@ -108,6 +108,16 @@ export async function measureProcesses(
   } finally {
     await cluster.destroy()
   }
+}
+
+/** Balancing tolerates a node without a leader. The samples then show what that costs. */
+async function spreadLeaders(cluster: Cluster): Promise<void> {
+  await kvctl(cluster, 'config set spreadLeaders=1')
+  const isSpread = async (): Promise<boolean> =>
+    (await cluster.node(1).admin.list('nodes')).every(({ leaders }) => leaders)
+  await eventually('every node leads a shard', isSpread, SPREAD_WITHIN_MS, 500).catch(() => {
+    console.error(`warning: some of the ${cluster.nodes.length} nodes lead no shard`)
+  })
 }
 
 async function fill(kv: RingKvClient, accounts: number): Promise<void> {
