@@ -46,6 +46,6 @@ describe('a value that is larger than a response', () => {
   it('is popped whole by a one-shot transaction', async () => {
     await fill('outbox')
     const { results } = await kv.transactOnce({ then: [{ op: 'pop', key: 'outbox', count: 9 }] })
-    assertParts(results?.[0]?.kind === 'write' && results[0].value)
+    assertParts(results?.[0]?.kind === 'written' && results[0].value)
   })
 })

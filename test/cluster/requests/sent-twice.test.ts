@@ -169,6 +169,21 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
     assert.equal(first.transact!.resultsForgotten ?? false, false)
   })
 
+  it('returns the elements of its pops both times, although they exceed a response', async () => {
+    const lists = Array.from({ length: 18 }, (_, i) => Buffer.from(`list-${i}`))
+    const value = { list: { elements: [{ bytes: Buffer.alloc(1_000_000) }] } }
+    for (const key of lists) await waitFor(one.ask({ put: { header: one.header(), key, value } }))
+    const transact = { header: one.header(), then: lists.map((key) => ({ listPop: { key } })) }
+    for (const client of [one, other]) {
+      const response = await waitFor(client.ask({ transact }))
+      const taken = response.transact!.results!.map(({ written }) => written?.value?.list?.elements)
+      assert.deepEqual(
+        taken.map((elements) => elements?.length),
+        lists.map(() => 1),
+      )
+    }
+  })
+
   it('reports again that its results exceed a response, and only that for rows alone', async () => {
     const key = keys[0]!
     const { node } = cluster.leader(cluster.node(1).shardOf(key.toString()))
