@@ -8,13 +8,9 @@ import {
   versionOutlook,
   type BlockingNode,
 } from '../../../placement/commands/cluster-version.ts'
-import type { FetchedReports } from '../../common/cluster/fetched-reports.ts'
 import type { Node } from '../../node/node.ts'
+import { awaitReports } from './awaited-reports.ts'
 import { PROPAGATION_TIMEOUT_MS, proposeWithRetry } from './propose.ts'
-
-/** Time within which a new placement leader receives a status report from every live node. */
-const REPORTS_TIMEOUT_MS = 3000
-const POLL_INTERVAL_MS = 200
 
 export async function showVersion(node: Node): Promise<wire.VersionInfo.$Properties> {
   return infoOf(node, await node.membership.placement.reports())
@@ -28,12 +24,14 @@ export async function finalizeVersion(
   node: Node,
   { hold, plan }: Pick<wire.FinalizeVersionRequest, 'hold' | 'plan'>,
 ): Promise<wire.VersionInfo.$Properties> {
-  const reports = await waitForReports(node)
+  const { view } = node.cluster
+  const { release } = node.environment
+  const reports = await awaitReports(node, ({ nodes }) =>
+    versionOutlook(view, nodes, release).blockers.every(({ speaks }) => speaks !== undefined),
+  )
   if (reports.failure !== undefined) throw reports.failure
   if (reports.notLeader)
     throw new RingKvError('NO_QUORUM', 'the placement group has no reachable leader')
-  const { view } = node.cluster
-  const { release } = node.environment
   const { number, held } = view.clusterVersion
   const { reachable, blockers } = versionOutlook(view, reports.nodes, release)
   if (!hold && blockers.length > 0) {
@@ -53,21 +51,6 @@ export async function finalizeVersion(
     await node.membership.placement.waitForMap(isApplied, PROPAGATION_TIMEOUT_MS)
   }
   return { ...infoOf(node, reports), version: to, held: hold }
-}
-
-/**
- * The latest status reports, after waiting briefly for a placement leader and for nodes that have
- * not reported yet.
- */
-async function waitForReports(node: Node): Promise<FetchedReports> {
-  for (let waitedMs = 0; ; waitedMs += POLL_INTERVAL_MS) {
-    const reports = await node.membership.placement.reports()
-    const { blockers } = versionOutlook(node.cluster.view, reports.nodes, node.environment.release)
-    const isComplete = !reports.notLeader && blockers.every(({ speaks }) => speaks !== undefined)
-    if (isComplete || waitedMs >= REPORTS_TIMEOUT_MS) return reports
-    // The condition never holds, so this only sleeps.
-    await node.membership.placement.waitForMap(() => false, POLL_INTERVAL_MS)
-  }
 }
 
 function infoOf(node: Node, reports: ClusterReports): wire.VersionInfo.$Properties {

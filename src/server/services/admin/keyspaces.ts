@@ -22,6 +22,7 @@ import type { Node } from '../../node/node.ts'
 import { completeNameChange } from './name-changes.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import { formerHolders } from '../../../placement/map/name-history.ts'
+import { lacksShards } from './awaited-reports.ts'
 import { expectReply, PROPAGATION_TIMEOUT_MS } from './propose.ts'
 
 type Info = wire.KeyspaceInfo.$Properties
@@ -65,12 +66,6 @@ export async function showKeyspace(
 function infoWithUsage(node: Node, keyspace: Keyspace, reports: ClusterReports): Info {
   const totals = totalsOf(reports).get(keyspace.id)
   return { ...keyspaceInfo(keyspace), ...totals, usageUnknown: lacksShards(node, reports) }
-}
-
-/** A new placement leader has no report on a shard until that shard has a leader. */
-function lacksShards({ cluster: { view } }: Node, { notLeader, shards }: ClusterReports): boolean {
-  const reported = new Set(shards.map(({ shard }) => shard))
-  return notLeader || view.shards.slots().some((slot) => !reported.has(view.shards.shardAt(slot)))
 }
 
 /** Each keyspace's key and byte counts, summed over all shards. */

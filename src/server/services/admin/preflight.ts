@@ -28,6 +28,7 @@ import { awaitedTargets, awaitedVoters } from '../../../placement/scheduler/awai
 import { nextVoters } from '../../../placement/scheduler/domain-report.ts'
 import { ReplicaHosts } from '../../../placement/scheduler/replica-hosts.ts'
 import { enforcedRule } from '../../../placement/state/enforced-rule.ts'
+import { reportsForPlan } from './awaited-reports.ts'
 
 const PAUSE_WARNING = 'rebalancing is paused, so only repairs run until "kvctl rebalance --resume"'
 
@@ -43,7 +44,7 @@ export interface PlanningInput extends RemovalInput {
 
 /** @throws RingKvError NO_QUORUM if the placement group does not respond */
 export async function loadPlanningInput(node: Node): Promise<PlanningInput> {
-  const reports = await node.membership.placement.reports()
+  const reports = await reportsForPlan(node)
   if (reports.failure !== undefined) throw reports.failure
   if (reports.notLeader) {
     throw new RingKvError(
