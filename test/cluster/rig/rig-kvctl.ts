@@ -7,9 +7,10 @@ import { KvctlCommand } from '../../../src/cli/kvctl/common/command.ts'
 import { addNodeCommands } from '../../../src/cli/kvctl/nodes/node-commands.ts'
 import { Output, type Format } from '../../../src/cli/kvctl/output/output.ts'
 import { addTaskCommands } from '../../../src/cli/kvctl/tasks/task-commands.ts'
+import { keepPace } from './keep-pace.ts'
 import type { MovingCluster } from './moving-cluster.ts'
 
-/** Returns what the command printed. `--wait` cannot be used, since it sleeps in real time. */
+/** Returns what the command printed. */
 export async function rigKvctl(
   cluster: MovingCluster,
   line: string,
@@ -26,6 +27,7 @@ export async function rigKvctl(
     // The fixed memory use of simulated nodes makes their cluster degraded.
     if (exitCodeOf(error) !== EXIT_UNHEALTHY) throw error
   })
-  await cluster.rig.waitFor(running, 60_000)
+  if (/--wait|--nodes/.test(line)) await keepPace(cluster.rig, running)
+  else await cluster.rig.waitFor(running, 60_000)
   return printed
 }

@@ -8,7 +8,8 @@ import { parseCount } from '../../../syntax/units.ts'
 import { MOVES } from '../layouts/move.ts'
 import type { Output } from '../output/output.ts'
 import { operatorTexts } from '../layouts/operator.ts'
-import { isPlan } from '../layouts/task.ts'
+import { isPlan, planOf } from '../layouts/task.ts'
+import { idsText } from '../nodes/selection.ts'
 import { finishPlanned, printOutcome, printPlan, type Planned } from '../tasks/planned.ts'
 import { pollUntilDone, waitForTasks } from '../tasks/task-wait.ts'
 
@@ -39,7 +40,10 @@ export function addRebalanceCommand(program: KvctlCommand): void {
       'stop all moves and automatic splits, running copies included; repairs go on',
     )
     .option('--resume', 'end the pause; interrupted copies start over')
-    .option('--nodes <count>', 'before planning, wait until this many nodes are up')
+    .option(
+      '--nodes <count>',
+      'before planning, wait until this many nodes are up and not draining',
+    )
     .option('--wait', 'wait for completion; Ctrl-C stops waiting but does not cancel the task')
     .epilog(
       `
@@ -73,7 +77,13 @@ async function waitForNodes(session: CliSession, count: number): Promise<void> {
     const nodes = await session.admin().list('nodes')
     const up = nodes.filter(({ liveness, intent }) => liveness === 'up' && intent === 'member')
     if (up.length >= count) return true
-    showProgress(`${up.length} of ${count} nodes are up`)
+    const draining = nodes.filter(({ intent }) => intent === 'draining').map(({ id }) => id ?? 0)
+    const verb = draining.length === 1 ? 'is' : 'are'
+    showProgress(
+      draining.length === 0
+        ? `${up.length} of ${count} nodes are up`
+        : `${up.length} of ${count} nodes can take replicas; ${idsText(draining)} ${verb} draining`,
+    )
     return undefined
   })
 }
@@ -98,7 +108,9 @@ async function joinOrStart(session: CliSession): Promise<Planned> {
     const isStuck = each.waiting?.some(({ code }) => STUCK.includes(code ?? ''))
     return each.state === 'running' && isPlan(each) && isStuck !== true
   })
-  return task === undefined ? request(session, '', ATTEMPTS_MAX) : { task, existed: true }
+  if (task === undefined) return request(session, '', ATTEMPTS_MAX)
+  const left = { bytes: task.bytesLeft ?? 0, seconds: task.secondsLeft ?? 0 }
+  return { task, existed: true, plan: planOf(task), ...left }
 }
 
 /** Plans again until nothing is left to move, since a node may join or a repair end meanwhile. */

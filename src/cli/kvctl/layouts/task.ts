@@ -96,6 +96,11 @@ export function isPlan({ text }: Task): boolean {
   return text?.startsWith('rebalance') === true
 }
 
+/** The id of the rebalancing plan that the task applies; empty for other tasks. */
+export function planOf({ text }: Task): string {
+  return /^rebalance by plan (\w+)/.exec(text ?? '')?.[1] ?? ''
+}
+
 /** Time left at the recent rate; empty after too little progress. Exported for tests. */
 export function timeLeftText(task: Task): string {
   const { left, lately, bytesLeft, bytesLately, latelyMs, secondsLeft } = task

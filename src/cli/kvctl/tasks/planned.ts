@@ -119,20 +119,20 @@ function failuresText(planned: Planned): string {
   return `node failures tolerated: ${phases[0]!} before, ${phases[1]!} during, ${phases[2]!} after`
 }
 
+/** A plan that kvctl has put together gets the same keys as one that a node has sent. */
 function plannedData(planned: Planned, isDone: boolean): object {
-  const { task, existed, nothing, plan, bytes, moves, splits, shardsBefore, shardsAfter } = planned
-  const { failuresBefore, failuresDuring, failuresAfter, peersBefore, peersAfter } = planned
+  const { task, moves, splits, shardsBefore, shardsAfter, peersBefore, peersAfter } = planned
   return {
     task: task?.id,
-    existed,
+    existed: planned.existed ?? false,
     done: isDone,
-    nothing,
-    plan,
-    bytes,
-    seconds: planned.seconds,
-    failuresBefore,
-    failuresDuring,
-    failuresAfter,
+    nothing: planned.nothing ?? '',
+    plan: planned.plan ?? '',
+    bytes: planned.bytes ?? 0,
+    seconds: planned.seconds ?? 0,
+    failuresBefore: planned.failuresBefore ?? 0,
+    failuresDuring: planned.failuresDuring ?? 0,
+    failuresAfter: planned.failuresAfter ?? 0,
     ...(shardsBefore ? { shardsBefore, shardsAfter } : {}),
     ...(peersBefore ? { peersBefore, peersAfter } : {}),
     ...(splits?.length ? { splits: splits.map(({ shard, token }) => ({ shard, token })) } : {}),

@@ -33,12 +33,20 @@ export function waitForTasks(session: CliSession, ids: readonly number[]): Promi
       open.map(({ id }) => `"kvctl task ${verb} ${id ?? 0}"`).join(', ')
     return `the cluster goes on with ${names.join(', ')}; to wait, run ${commands('wait')}; to stop, run ${commands('cancel')}`
   }
+  let hasWarned = false
   return pollUntilDone(session, goesOn, async (showProgress) => {
     const listed = await session.admin().list('tasks')
     const tasks = ids.map((id) => taskAmong(listed, id))
     for (const task of tasks) throwIfFailed(task)
     open = tasks.filter(({ state }) => state === 'running')
     if (open.length === 0) return tasks
+    const paused = open.find(isPaused)
+    // Without progress lines, nothing else would say why the wait has no end.
+    if (paused !== undefined && !hasWarned && !showsProgress(session)) {
+      hasWarned = true
+      const resume = session.output.hints.command('rebalance', [], { resume: true })
+      process.stderr.write(`warning: task ${paused.id ?? 0} is paused until "${resume}"\n`)
+    }
     showProgress(progressText(open, progressWidth(session)))
     return undefined
   })
@@ -108,6 +116,18 @@ function stateOf({ state, note }: Task): string {
   return hasDropped ? 'failed' : (state ?? 'ended')
 }
 
+function isPaused({ waiting }: Task): boolean {
+  return (waiting ?? []).some(({ code, detail }) => {
+    return code === 'PAUSED' && detail === 'by an administrator'
+  })
+}
+
+/** The formats for programs print no progress to a log: a program may read both streams as one. */
+function showsProgress(session: CliSession): boolean {
+  const { structured, format } = session.output
+  return isInteractive(session) || !(structured || format === 'name')
+}
+
 function isInteractive({ output }: CliSession): boolean {
   return output.isTerminal && process.stderr.isTTY
 }
@@ -119,13 +139,12 @@ function progressWidth(session: CliSession): number {
 
 /**
  * Progress goes to standard error, which keeps standard output clean. A terminal has its last line
- * redrawn, and a log gets a line now and then. The formats for programs print none to a log, since
- * a program may read both streams as one.
+ * redrawn, and a log gets a line now and then.
  */
 function progressPrinter(session: CliSession): (text: string) => void {
   if (isInteractive(session))
     return (text) => process.stderr.write(`${CLEAR_LINE}${text.slice(0, progressWidth(session))}`)
-  if (session.output.structured || session.output.format === 'name') return () => undefined
+  if (!showsProgress(session)) return () => undefined
   let last = { text: '', atMs: -Infinity }
   return (text) => {
     const atMs = performance.now()
