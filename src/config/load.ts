@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs'
 import { isMap, isNode, isScalar, type Document } from 'yaml'
 import type { z } from 'zod'
 import { FatalError } from '../base/errors.ts'
+import { FILE_NAME_WANTED, isSecretInPlaceOfPath } from '../base/secret-text.ts'
 import { decodeText } from '../base/text-encoding.ts'
 import { configSchema, type Config } from './config.ts'
 import {
@@ -62,6 +63,9 @@ export function settingsOfEnvironment(
 
 /** @throws FatalError `bad-configuration`, naming file, line and column */
 export function settingsOfFile(path: string): Source {
+  // The settings may include a join token.
+  if (isSecretInPlaceOfPath(path))
+    throw new FatalError('bad-configuration', `--config: ${FILE_NAME_WANTED}`)
   let text: string
   try {
     text = decodeText(readFileSync(path))

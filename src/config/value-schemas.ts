@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { z } from 'zod'
+import { FILE_NAME_WANTED, isSecretInPlaceOfPath } from '../base/secret-text.ts'
 import { addressProblem } from '../base/address.ts'
 
 /** Placement rejects the registration of a node that exceeds these limits. */
@@ -71,13 +72,10 @@ export const path = z.string().transform((text, context) => {
   return z.NEVER
 })
 
-/**
- * A file name. Rejects PEM content given by mistake, which would leak into messages and printed
- * settings.
- */
+/** A file name. A secret in its place would leak into messages and printed settings. */
 export const file = path
   .refine((name) => name !== '', 'must not be empty')
-  .refine((name) => !name.includes('-----BEGIN'), 'expected the name of a file, not its content')
+  .refine((name) => !isSecretInPlaceOfPath(name), FILE_NAME_WANTED)
   .optional()
 
 const labelText = (what: string, notText: string) =>

@@ -1,6 +1,7 @@
 /** Reads key and certificate files, rejecting a private key that other users can access. */
 import { closeSync, fstatSync, openSync, readFileSync, type Stats } from 'node:fs'
 import { RingKvError } from '../base/errors.ts'
+import { FILE_NAME_WANTED, isSecretInPlaceOfPath } from '../base/secret-text.ts'
 import { decodeText } from '../base/text-encoding.ts'
 
 export const PRIVATE_MODE = 0o600
@@ -66,6 +67,8 @@ function openFile(path: string, what: string): number {
   try {
     return openSync(path, 'r')
   } catch (error) {
+    if (isSecretInPlaceOfPath(path))
+      throw new RingKvError('NOT_FOUND', `cannot read ${what}: ${FILE_NAME_WANTED}`)
     const { code, message } = error as NodeJS.ErrnoException
     throw new RingKvError(
       code === 'EACCES' ? 'PERMISSION_DENIED' : 'NOT_FOUND',

@@ -8,6 +8,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { invalid, RingKvError } from '../base/errors.ts'
 import { replaceFile } from '../base/replace-file.ts'
+import { FILE_NAME_WANTED, isSecretInPlaceOfPath } from '../base/secret-text.ts'
 import { createAuthority, subjectOf, type Pair, type Subject } from './authority.ts'
 import { isIssuedBy } from './chain.ts'
 import { AUTHORITY_FILE, fileOf, keyFileOf } from './file-names.ts'
@@ -37,8 +38,12 @@ const REPLACED_DIRECTORY = 'replaced'
 export class CertificateStore {
   private readonly options: StoreOptions
 
-  /** Throws `INVALID_ARGUMENT` if the CA key would be stored in the certificate directory. */
+  /**
+   * Throws `INVALID_ARGUMENT` if the CA key is given in place of its path, or would be stored in
+   * the certificate directory.
+   */
   constructor(options: StoreOptions) {
+    if (isSecretInPlaceOfPath(options.authorityKey)) throw invalid(`--ca-key: ${FILE_NAME_WANTED}`)
     if (resolve(dirname(options.authorityKey)) === resolve(options.directory)) {
       throw invalid(
         `the CA key must not be stored in ${options.directory}, which is copied to hosts; ` +

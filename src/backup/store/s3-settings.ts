@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { messageOf } from '../../base/message-of.ts'
 import { quoted } from '../../base/printable.ts'
+import { FILE_NAME_WANTED, isSecretInPlaceOfPath } from '../../base/secret-text.ts'
 import { BackupError } from '../errors.ts'
 import { parseProfiles, type Section } from './aws-profile.ts'
 
@@ -38,7 +39,7 @@ export function findS3Settings(bucket: string, variables: Variables): S3Settings
   const endpoint = endpointOf(variable, profile, config)
   const caFile = variable('AWS_CA_BUNDLE') ?? profile('ca_bundle')
   const ca = caFile === undefined ? undefined : readIfPresent(caFile)
-  if (caFile !== undefined && ca === undefined) throw invalid(`${caFile} does not exist`)
+  if (caFile !== undefined && ca === undefined) throw unreadable(caFile, `${caFile} does not exist`)
   const credentials =
     credentialsOf((name) => variable(name.toUpperCase())) ?? credentialsOf(profile)
   if (credentials === undefined) {
@@ -122,8 +123,12 @@ function readIfPresent(path: string): string | undefined {
     return readFileSync(path, 'utf8')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw invalid(`cannot read ${path}: ${messageOf(error)}`)
+    throw unreadable(path, `cannot read ${path}: ${messageOf(error)}`)
   }
+}
+
+function unreadable(path: string, message: string): BackupError {
+  return invalid(isSecretInPlaceOfPath(path) ? `an AWS setting: ${FILE_NAME_WANTED}` : message)
 }
 
 function invalid(message: string): BackupError {

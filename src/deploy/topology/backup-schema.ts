@@ -3,6 +3,7 @@
  * characters that need no escaping there are accepted.
  */
 import { z } from 'zod'
+import { FILE_NAME_WANTED, looksLikeSecret } from '../../base/secret-text.ts'
 import {
   BACKUP_PERIOD_MS_MIN,
   BACKUP_RATE_MIN,
@@ -51,10 +52,9 @@ const keyspaces = z
   .min(1, 'is empty; remove it to back up all keyspaces')
 
 /** A secret that is given in place of its file name would appear in messages. */
-const FILE_WANTED = 'expected the name of a file, not its content'
 const secretFile = z
-  .string(FILE_WANTED)
-  .refine((name) => name !== '' && !/^[\da-f]{64}$|\n|AWS_\w+=/i.test(name), FILE_WANTED)
+  .string(FILE_NAME_WANTED)
+  .refine((name) => name !== '' && !looksLikeSecret(name), FILE_NAME_WANTED)
   .pipe(path)
 
 export const backupSchema = z.strictObject(

@@ -1,5 +1,6 @@
 /** The context that kvctl repeats in the commands that it prints for copying. */
 import { Hints } from '../../../base/hints.ts'
+import { isSecretInPlaceOfPath } from '../../../base/secret-text.ts'
 
 /** The global options that select a cluster and a user. */
 type ContextFlags = Readonly<
@@ -8,11 +9,13 @@ type ContextFlags = Readonly<
 
 /**
  * Only options are repeated. Environment variables, which include all secrets, are still set when
- * the hint is pasted. `--tls-key` names a file, not its content.
+ * the hint is pasted. A secret in place of a file name is left out.
  */
 export function kvctlHints(flags: ContextFlags = {}): Hints {
   const { endpoints, tlsCa, tlsCert, tlsKey, actor } = flags
-  const tls = { 'tls-ca': tlsCa, 'tls-cert': tlsCert, 'tls-key': tlsKey }
+  const shown = (path?: string): string | undefined =>
+    path !== undefined && isSecretInPlaceOfPath(path) ? undefined : path
+  const tls = { 'tls-ca': shown(tlsCa), 'tls-cert': shown(tlsCert), 'tls-key': shown(tlsKey) }
   return new Hints('kvctl', { endpoints, ...tls, actor })
 }
 
