@@ -10,6 +10,7 @@ import { Child, isAlive } from './harness/child.ts'
 import { eventually } from './harness/eventually.ts'
 import { freeBasePort, freePorts } from './harness/ports.ts'
 import { kvctlProgram, kvdProgram } from './harness/program.ts'
+import { ALLOCATOR } from './harness/real-cluster.ts'
 
 const READY_TIMEOUT_MS = 60_000
 
@@ -72,6 +73,17 @@ describe('a kvctl dev cluster', () => {
   it('takes under 60 MB of disk while it is almost empty', () => {
     const kib = parseInt(execFileSync('du', ['-sk', 'data'], { cwd: directory, encoding: 'utf8' }))
     assert.ok(kib < 60e6 / 1024, `${kib} KiB`)
+  })
+
+  it("runs its nodes with the launcher's settings of the allocator and of V8", function () {
+    if (process.platform !== 'linux') this.skip()
+    assert.equal(nodePids().length, 3)
+    for (const pid of nodePids()) {
+      const words = (file: string) => readFileSync(`/proc/${pid}/${file}`, 'utf8').split('\0')
+      assert.ok(words('cmdline').includes('--no-memory-reducer'))
+      for (const [name, value] of Object.entries(ALLOCATOR))
+        assert.ok(words('environ').includes(`${name}=${value}`), name)
+    }
   })
 
   it('is not disturbed by a second start on the same or other ports', async () => {

@@ -4,18 +4,13 @@
  */
 import { fileURLToPath } from 'node:url'
 
-/** The variables with which a node may need more than V8's default heap. */
-const MEMORY_VARIABLE = /^RINGKV_(MEMORY|CACHE_HEADS|OUTCOMES_MAX|REQUESTS_MAX)$/
-
-/** The command that runs kvd: compiled if this file is, otherwise through the TypeScript loader. */
+/**
+ * The command that runs kvd. A compiled one starts through the launcher, which alone defines the
+ * settings of the allocator and of V8. The sources run through the TypeScript loader.
+ */
 export function kvdCommand(): string[] {
-  const compiled = !import.meta.url.endsWith('.ts')
-  if (compiled && Object.keys(process.env).some((name) => MEMORY_VARIABLE.test(name))) {
-    // The launcher sizes the heap, at the cost of starting Node.js twice.
-    const launcher = fileURLToPath(new URL('../../../deploy/host/run.sh', import.meta.url))
-    return ['env', `KVD_NODE=${process.execPath}`, 'sh', launcher, 'kvd']
-  }
-  const path = fileURLToPath(new URL(compiled ? '../kvd.js' : '../kvd.ts', import.meta.url))
-  const loader = compiled ? [] : ['--import', import.meta.resolve('tsx')]
-  return [process.execPath, ...loader, path]
+  const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url))
+  if (import.meta.url.endsWith('.ts'))
+    return [process.execPath, '--import', import.meta.resolve('tsx'), pathOf('../kvd.ts')]
+  return ['env', `KVD_NODE=${process.execPath}`, 'sh', pathOf('../../../deploy/host/run.sh'), 'kvd']
 }
