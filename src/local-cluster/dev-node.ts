@@ -1,5 +1,5 @@
 /** One node of a local cluster: a `kvd` child process, its flags and its exit status. */
-import { spawn, type ChildProcess } from 'node:child_process'
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
@@ -109,6 +109,19 @@ export class DevNode {
   get hasData(): boolean {
     const file = join(this.plan.data, 'LOCK')
     return existsSync(file) && Number(readFileSync(file, 'utf8')) === this.pid
+  }
+
+  /** What kvd says against the node's settings; undefined if it accepts them. */
+  settingsProblem([program, ...leading]: readonly string[]): string | undefined {
+    const { status, stderr } = spawnSync(
+      program!,
+      [...leading, ...nodeFlags(this.plan), '--check'],
+      {
+        env: { ...DEFAULT_VARIABLES, ...process.env },
+        encoding: 'utf8',
+      },
+    )
+    return status === FATAL_EXIT_CODES['bad-configuration'] ? stderr.trimEnd() : undefined
   }
 
   start([program, ...leading]: readonly string[], inherited: Inherited = {}): void {

@@ -13,7 +13,16 @@ import { severalShardsEach } from '../config/initial-shards.ts'
 import type { CredentialFiles } from '../security/credentials.ts'
 import { isSecure, nodeFiles, userFiles } from './dev-certificates.ts'
 import type { NodePlan } from './dev-node.ts'
-import { borrowPort, freePorts, HOST, PORT_MAX, portProblem, takePort, type Loan } from './ports.ts'
+import {
+  borrowPort,
+  freePorts,
+  HOST,
+  PORT_MAX,
+  portProblem,
+  reservePort,
+  takePort,
+  type Loan,
+} from './ports.ts'
 import { CliError, EXIT_FAILED, usageError } from '../base/exit.ts'
 
 export interface DevSettings {
@@ -47,6 +56,8 @@ export interface DevPlan {
   readonly tls: CredentialFiles | undefined
   /** The borrowed ports of the HTTP API, by `NodePlan.id`. */
   readonly loans?: ReadonlyMap<number, Loan>
+  /** The ports of the nodes that other clusters have borrowed, and must return before the start. */
+  readonly lentPorts?: readonly number[]
 }
 
 const HTTP_OFFSET = 100
@@ -214,18 +225,35 @@ export async function withoutRunning(plan: DevPlan): Promise<DevPlan> {
     'a second cluster needs its own --data and --base-port'
   const isElsewhere = running.size > plan.nodes.length - nodes.length
   if (isElsewhere || nodes.length === 0) throw new CliError(EXIT_FAILED, isRunning)
-  await checkPorts({ nodes }, running.size > 0 ? isRunning : 'choose other ports with --base-port')
-  return { ...plan, nodes }
+  const advice = running.size > 0 ? isRunning : 'choose other ports with --base-port'
+  return withPorts({ ...plan, nodes }, advice)
 }
 
-/** Takes the ports of the nodes. Throws if one is in use, appending `advice` to the message. */
-export async function checkPorts({ nodes }: Pick<DevPlan, 'nodes'>, advice: string): Promise<void> {
-  const addresses = nodes.flatMap(({ listen, http }) => [listen, http])
-  await Promise.all(addresses.map((address) => takePort(portOf(address))))
-  for (const address of addresses) {
-    const problem = await portProblem(portOf(address))
+/**
+ * Reserves the ports of the nodes, and notes those that `recallPorts` must get back. Throws if
+ * another one is in use, appending `advice` to the message.
+ */
+export async function withPorts(plan: DevPlan, advice: string): Promise<DevPlan> {
+  const ports = plan.nodes.flatMap(({ listen, http }) => [portOf(listen), portOf(http)])
+  const states = await Promise.all(ports.map(reservePort))
+  const portsThatAre = (state: (typeof states)[number]): number[] =>
+    ports.filter((_, at) => states[at] === state)
+  await checkFree(portsThatAre('settled'), advice)
+  await recallPorts(portsThatAre('unknown'), advice)
+  return { ...plan, lentPorts: portsThatAre('borrowed') }
+}
+
+/** Makes other clusters return these ports, for which they restart nodes. */
+export async function recallPorts(ports: readonly number[], advice: string): Promise<void> {
+  await Promise.all(ports.map(takePort))
+  await checkFree(ports, advice)
+}
+
+async function checkFree(ports: readonly number[], advice: string): Promise<void> {
+  for (const port of ports) {
+    const problem = await portProblem(port)
     if (problem === undefined) continue
-    throw new CliError(EXIT_FAILED, `cannot listen on ${address}: ${problem}; ${advice}`)
+    throw new CliError(EXIT_FAILED, `cannot listen on ${HOST}:${port}: ${problem}; ${advice}`)
   }
 }
 

@@ -3,7 +3,8 @@
  * metrics port of another, which has no alternative, so the API only borrows its port.
  *
  * A `kvctl dev` claims a TCP port by binding the UDP port of the same number. That is atomic, ends
- * with the process, and gives other clusters an address at which to ask for the port.
+ * with the process, and gives other clusters an address at which to ask for the port. The
+ * borrower restarts a node to return a port, so a cluster asks only when it is certain to start.
  */
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
@@ -13,7 +14,9 @@ import { setTimeout as pause } from 'node:timers/promises'
 export const HOST = '127.0.0.1'
 export const PORT_MAX = 65_535
 const REQUEST = 'ringkv dev: release this port'
+const QUESTION = 'ringkv dev: is this port borrowed?'
 const LEAVING = 'leaving'
+const STAYING = 'staying'
 /** A program that does not respond within this many milliseconds is not a local cluster. */
 const RESPONSE_TIMEOUT_MS = 5_000
 /** Milliseconds for the borrower to finish its own start, and to move all its nodes. */
@@ -26,11 +29,22 @@ export interface Loan {
   readonly release: () => void
 }
 
+/**
+ * Claims a port for good if nobody else has, and leaves a borrower undisturbed. The holder is
+ * `unknown` if it does not respond: another program, or a cluster of release 0.14.0 or older.
+ */
+export async function reservePort(port: number): Promise<'settled' | 'borrowed' | 'unknown'> {
+  if ((await claim(port)) !== undefined) return 'settled'
+  const response = await ask(port, QUESTION)
+  if (response === undefined) return 'unknown'
+  return response === LEAVING ? 'borrowed' : 'settled'
+}
+
 /** Claims a port for good, and waits for a borrower to leave it. It may still be in use. */
 export async function takePort(port: number): Promise<void> {
   const giveUpAt = performance.now() + RELEASE_TIMEOUT_MS
-  while ((await claim(port, () => 'staying')) === undefined) {
-    if (performance.now() > giveUpAt || !(await isLeaving(port))) return
+  while ((await claim(port)) === undefined) {
+    if (performance.now() > giveUpAt || (await ask(port, REQUEST)) !== LEAVING) return
     await pause(POLL_MS)
   }
 }
@@ -39,10 +53,7 @@ export async function takePort(port: number): Promise<void> {
 export async function borrowPort(port: number): Promise<Loan | undefined> {
   let recall = (): void => undefined
   const recalled = new Promise<void>((resolve) => (recall = resolve))
-  const socket = await claim(port, () => {
-    recall()
-    return LEAVING
-  })
+  const socket = await claim(port, recall)
   if (socket === undefined) return undefined
   if ((await portProblem(port)) === undefined) return { recalled, release: () => socket.close() }
   socket.close()
@@ -70,10 +81,14 @@ export async function freePorts(count: number): Promise<number[]> {
   }
 }
 
-async function claim(port: number, respond: () => string): Promise<Socket | undefined> {
+/** @param recall makes the claim a loan, and is called when another cluster needs the port */
+async function claim(port: number, recall?: () => void): Promise<Socket | undefined> {
   if (port > PORT_MAX) return undefined
   const socket = createSocket('udp4').on('message', (message, from) => {
-    if (message.toString() === REQUEST) socket.send(respond(), from.port, HOST, () => undefined)
+    const text = message.toString()
+    if (text !== REQUEST && text !== QUESTION) return
+    if (text === REQUEST) recall?.()
+    socket.send(recall === undefined ? STAYING : LEAVING, from.port, HOST, () => undefined)
   })
   try {
     await once(socket.bind(port, HOST), 'listening')
@@ -84,16 +99,16 @@ async function claim(port: number, respond: () => string): Promise<Socket | unde
   }
 }
 
-/** Asks the holder of a claim for its port. */
-async function isLeaving(port: number): Promise<boolean> {
+/** The response of the holder of a claim; undefined if there is none. */
+async function ask(port: number, message: string): Promise<string | undefined> {
   const socket = createSocket('udp4')
   try {
-    socket.connect(port, HOST, () => socket.send(REQUEST))
+    socket.connect(port, HOST, () => socket.send(message))
     const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS)
     const [response] = (await once(socket, 'message', { signal })) as [Buffer]
-    return response.toString() === LEAVING
+    return response.toString()
   } catch {
-    return false
+    return undefined
   } finally {
     socket.close()
   }

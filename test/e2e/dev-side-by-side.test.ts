@@ -1,6 +1,6 @@
 /** The gRPC ports of the upper cluster are those that the lower one prefers for its HTTP API. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { RingKv } from '../../src/client/index.ts'
@@ -61,9 +61,28 @@ describe('two kvctl dev clusters whose base ports are 200 apart', () => {
     assert.doesNotMatch(lower.stdout, /died/)
   }
 
-  it('both run if the lower one starts first, which has its usual ports until then', async () => {
+  /** Each of these starts needs a port that the lower cluster has borrowed. */
+  async function assertRefusalsLeaveAlone(lower: Child): Promise<void> {
+    const upper = ['--base-port', String(basePort + 200)]
+    writeFileSync(join(directory, 'file'), '')
+    for (const [reason, args, environment] of [
+      [/the port is in use/, ['--base-port', String(basePort + 100)], {}],
+      [/cannot create the data directory/, [...upper, '--data', 'file/data'], {}],
+      [/console cannot listen/, [...upper, '--console-port', String(basePort + 1)], {}],
+      [/RINGKV_MEMORY/, upper, { RINGKV_MEMORY: 'much' }],
+    ] as const) {
+      const words = ['dev', '--nodes', '1', ...args]
+      const refused = new Child(kvctlProgram(), words, { cwd: directory, environment })
+      assert.equal((await refused.exit()).code, 1)
+      assert.match(refused.stderr, reason)
+      assert.doesNotMatch(lower.stdout, /is now at/)
+    }
+  }
+
+  it('both run if the lower one starts first, which has its usual ports until another can start', async () => {
     const lower = await start('lower', 2)
     assert.match(lower.stdout, new RegExp(`API at \\S+:${basePort + 201}, \\S+:${basePort + 202}`))
+    await assertRefusalsLeaveAlone(lower)
     await start('upper')
     await assertBothServe(lower)
     const second = await fetch(

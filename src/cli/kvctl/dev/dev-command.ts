@@ -13,12 +13,13 @@ import { FATAL_EXIT_CODES } from '../../../base/errors.ts'
 import { ensureCertificates } from '../../../local-cluster/dev-certificates.ts'
 import { describeExit, DevNode, type NodeExit } from '../../../local-cluster/dev-node.ts'
 import {
-  checkPorts,
   createDataDirectory,
   planCluster,
   planJoin,
+  recallPorts,
   withApi,
   withoutRunning,
+  withPorts,
   writeEndpoints,
   type DevPlan,
 } from '../../../local-cluster/dev-plan.ts'
@@ -87,8 +88,8 @@ export function addDevCommand(program: KvctlCommand, environment: Environment): 
     .epilog(`\nExamples:\n  kvctl dev join\n  kvctl dev join --data /tmp/ring`)
     .action(async (_flags: unknown, command: KvctlCommand) => {
       const plan = planJoin(command.optsWithGlobals<DevFlags>().data)
-      await checkPorts(plan, 'stop the process that uses it')
-      await new DevCluster(await withApi(plan), outputOf(environment)).run()
+      const reserved = await withPorts(plan, 'stop the process that uses it')
+      await new DevCluster(await withApi(reserved), outputOf(environment)).run()
     })
 }
 
@@ -145,6 +146,8 @@ class DevCluster {
       // A chosen port may be taken, so it is tried first. Otherwise the nodes go first, because
       // the console loads slowly.
       if (consolePort !== undefined && consolePort > 0) await this.startConsole(consolePort)
+      const isInterrupted = await Promise.race([this.recallLentPorts(), ended.then(() => true)])
+      if (isInterrupted === true) return
       await this.cluster.startNodes(kvdCommand())
       if (consolePort === 0) await this.startConsole(consolePort)
       await this.waitUntilReady()
@@ -169,6 +172,15 @@ class DevCluster {
   }
 
   // ---- start ------------------------------------------------------------------------------------
+
+  /** This restarts nodes of another cluster, so it follows all checks that refuse a start. */
+  private async recallLentPorts(): Promise<void> {
+    const { lentPorts = [] } = this.plan
+    if (lentPorts.length === 0) return
+    const problem = this.cluster.nodes[0]!.settingsProblem(kvdCommand())
+    if (problem !== undefined) throw new CliError(EXIT_FAILED, problem)
+    await recallPorts(lentPorts, 'stop the process that uses it')
+  }
 
   private async startConsole(port: number): Promise<void> {
     const { startDevConsole } = await import('./dev-console.ts')
