@@ -60,8 +60,11 @@ the range spans the figures of the parts and of the whole. Separate runs can dif
 
 An operation that completes after the measured time counts toward latency but not throughput.
 "retries" counts transactions retried after a conflict, not requests resent after a failover.
-"attempts" is the mean per commit, without the warm-up and without retries inside a node. All keys
-start with "bench:" and are not deleted; use a separate --keyspace to remove them easily.
+"attempts" is the mean per commit, without the warm-up and without retries inside a node.
+
+Keys start with "{bench:" in scan, in ycsb-e and with --partitioned, and otherwise with "bench:".
+Neither they nor the collection of query are deleted; use a separate --keyspace to remove them
+easily.
 
 The summary lists the rebalances, drains, repairs and splits of the run, and the nodes that joined
 or went down, with the latency of the operations that were due before, during and after them. That
