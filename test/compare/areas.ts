@@ -1,30 +1,17 @@
 /**
  * The requests that main.ts compares. They reach a checkout through its own simulated cluster and
- * its own reader of `kvctl load`, so the results depend neither on time nor on the machine.
+ * its own programs' modules, so the results depend neither on time nor on the machine.
  */
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
 import { enumerate, nameOf, POLICIES, TYPES } from '../cluster/conflicts/offline-sequences.ts'
 import { COLUMNS, DAMAGE, TITLES } from '../load/sample-cells.ts'
 import { ENCODINGS } from '../text-variants.ts'
+import { importFrom, rigOf, type Cases } from './cases.ts'
+import { output } from './command-output.ts'
+import { parsing } from './command-parsing.ts'
 
-export interface Result {
-  readonly outcome: string
-  /** One line for each key. */
-  readonly stored: string
-}
-export type Cases = AsyncGenerator<[name: string, results: readonly Result[]]>
-
-const from = (root: string, file: string) => import(pathToFileURL(join(root, 'test', file)).href)
 const times = <Item>(length: number, make: (at: number) => Item): Item[] =>
   Array.from({ length }, (_, at) => make(at))
-
-async function rigOf(root: string) {
-  const { RigCluster } = await from(root, 'cluster/rig/rig-cluster.ts')
-  const { RigSdk } = await from(root, 'cluster/rig/rig-sdk.ts')
-  return { RigCluster, RigSdk }
-}
 
 async function* offline(root: string, depth: number): Cases {
   for (const type of Object.keys(TYPES)) {
@@ -144,7 +131,7 @@ function* sampleFiles(): Generator<[name: string, file: Buffer | string]> {
 }
 
 async function* load(root: string): Cases {
-  const reader = await from(root, 'load/read-input.ts')
+  const reader = await importFrom(root, 'test/load/read-input.ts')
   for (const [name, file] of sampleFiles()) {
     const result = await reader.load(file).then(
       ({ documents, errors }) => ({
@@ -166,4 +153,6 @@ export const AREAS: Record<string, (root: string, depth: number) => Cases> = {
   offline,
   limits,
   load,
+  parsing,
+  output,
 }

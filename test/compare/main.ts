@@ -9,9 +9,12 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { addTo } from '../../src/base/maps.ts'
-import { AREAS, type Cases, type Result } from './areas.ts'
+import { AREAS } from './areas.ts'
+import type { Cases, Result } from './cases.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
+/** In characters, for each side of a difference. */
+const EXAMPLE_LENGTH_MAX = 200
 
 function checkOut(commit: string): string {
   const directory = mkdtempSync(join(tmpdir(), 'ringkv-compare-'))
@@ -23,13 +26,18 @@ function checkOut(commit: string): string {
   return directory
 }
 
+function linesOnlyIn(lines: readonly string[], others: readonly string[]): string {
+  const text = lines.filter((it) => it !== '' && !others.includes(it)).join(', ')
+  return text.length > EXAMPLE_LENGTH_MAX ? `${text.slice(0, EXAMPLE_LENGTH_MAX)}…` : text
+}
+
 /** Names the first result that differs, since later ones follow from it. */
 function differenceOf(before: readonly Result[], after: readonly Result[]) {
   for (const [at, old] of before.entries()) {
     const now = after[at] ?? { outcome: 'nothing', stored: '' }
     const [was, is] = [old.stored.split('\n'), now.stored.split('\n')]
-    const [lost, gained] = [was.find((it) => !is.includes(it)), is.find((it) => !was.includes(it))]
-    const data = (lost ?? gained) ? `: ${lost ?? ''} → ${gained ?? ''}` : ''
+    const [lost, gained] = [linesOnlyIn(was, is), linesOnlyIn(is, was)]
+    const data = lost || gained ? `: ${lost} → ${gained}` : ''
     if (old.outcome !== now.outcome) return { kind: `${old.outcome} → ${now.outcome}`, data }
     if (old.stored !== now.stored) return { kind: `${old.outcome}, but other data`, data }
   }
