@@ -91,7 +91,7 @@ describe('the last low-water marks', () => {
     assert.equal(await settled(), 0)
   })
 
-  it('do not pass an unknown outcome, and follow for its series once it is resolved', async () => {
+  it('do not pass an unknown outcome, even once it is resolved, until its id expires', async () => {
     await start()
     const [kv, other] = [await sdk.connect('doubting'), await sdk.connect('other')]
     const caller = new AbortController()
@@ -104,6 +104,8 @@ describe('the last low-water marks', () => {
     assert(left > 1 && left < 64, `${left} outcomes are in the abandoned series`)
     for (const client of [other, kv])
       assert.equal((await cluster.waitFor(client.resolve(doubt.details))).outcome, 'committed')
+    assert.equal(await settled(), left)
+    await cluster.time.pass(75_000)
     assert.equal(await settled(), 0)
   })
 
