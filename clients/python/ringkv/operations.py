@@ -79,7 +79,7 @@ def apply_once(call: Call, write: Write, first: Headers) -> Json:
         except RingKvError as error:
             is_lost = error.code == "RETRY"
             # An error describes only its own attempt, unless the request itself is invalid.
-            is_open = call.is_in_doubt and error.code not in ("INVALID_ARGUMENT", "KEY_INVALID")
+            is_open = call.is_in_doubt and not _is_invalid(error)
             outcome = _resolve(call, write, operation) if is_lost or is_open else None
             if outcome == "committed" and error.problem["retry"] != "no":
                 call.is_in_doubt = True
@@ -92,6 +92,11 @@ def apply_once(call: Call, write: Write, first: Headers) -> Json:
         operation = _successor_of(operation)
         if write.on_retry is not None:
             request = write.on_retry()
+
+
+def _is_invalid(error: RingKvError) -> bool:
+    """Status 408 means that only this copy of the request arrived too slowly."""
+    return error.code in ("INVALID_ARGUMENT", "KEY_INVALID") and error.problem.get("status") != 408
 
 
 def _resolve(call: Call, write: Write, operation: Headers) -> str | None:

@@ -57,6 +57,13 @@ class Faults(unittest.TestCase):
         admin().merge(*write, pickle.loads(pickle.dumps(raised.exception)).operation)
         self.assertEqual(admin().get("unknown")[0], {"n": 6})
 
+    def test_a_repeat_that_arrives_too_slowly_does_not_report_a_stored_write_as_failed(self):
+        too_slow = problem(408, "INVALID_ARGUMENT", "no")
+        with relay("/txn", lose_response, lambda _: too_slow) as url:
+            kv = RingKv([url])
+            self.assertRaisesRegex(RingKvError, "^OUTCOME_UNKNOWN", kv.transact, add(5, "slow"))
+            self.assertEqual(kv.get("slow")[0], 5)
+
     def test_a_copy_of_a_client_has_its_own_ids(self):
         kv = admin()
         kv.transact(add(5, "copied"))
