@@ -8,7 +8,6 @@ names. New programs install the package, and use `from ringkv import RingKv`.
 
 from __future__ import annotations
 
-import enum
 import functools
 import importlib.util
 import secrets
@@ -74,8 +73,8 @@ class RingKv(ringkv.RingKv):
 
     @staticmethod
     def _key_bytes(key: object) -> bytes:
-        """A key such as a number or a UUID is its text. That of an enum member is ambiguous."""
-        is_text = not isinstance(key, (str, bytes, bytearray, memoryview, enum.Enum, type(None)))
+        """A key of another type, such as a number or a UUID, is its text."""
+        is_text = not isinstance(key, (str, bytes, bytearray, memoryview, type(None)))
         return ringkv.values.key_bytes(str(key) if is_text else key)
 
 

@@ -53,13 +53,15 @@ class EarlierReleases(unittest.TestCase):
         self.assertGreater(expiry(kv) - before, 430_000_000)
         self.assertEqual(pickle.loads(pickle.dumps(http_client.RingKv(URLS))).urls, URLS)
 
-    def test_a_number_or_uuid_is_still_the_key_of_its_text(self):
+    def test_an_object_of_another_type_is_still_the_key_of_its_text(self):
         kv = http_client.RingKv(URLS, tls=ADMIN, timeout=120)
-        for key in [4711, uuid.UUID(int=1)]:
+        members = [enum.Enum("Plain", {"KEY": "a"}).KEY, enum.IntEnum("Number", "ONE").ONE]
+        for key in [4711, uuid.UUID(int=1), *members]:
             kv.merge(key, kv.get(key)[1], {"a": 1})
             self.assertEqual(kv.get(str(key))[0], {"a": 1})
-        for key in [None, enum.Enum("Plain", {"KEY": "a"}).KEY, enum.IntEnum("Number", "ONE").ONE]:
-            self.assertRaises(TypeError, kv.get, key)
+            kv.transact(put(key, 2))
+            self.assertEqual(kv.get(str(key))[0], 2)
+        self.assertRaises(TypeError, kv.get, None)
 
     def test_a_program_keeps_its_own_module_ringkv(self):
         installed = os.environ["PYTHONPATH"].split(os.pathsep)[0]
