@@ -10,9 +10,14 @@ import ssl
 import sys
 import time
 import urllib.parse
-from collections.abc import Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any
+
+if sys.platform == "linux":
+    import fcntl
+    import termios
 
 Headers = dict[str, str]
 
@@ -20,6 +25,8 @@ Headers = dict[str, str]
 PIECE_BYTES = 16 << 10
 # Builds of Python for old C libraries, such as conda's, lack the name of this socket option.
 _NOTSENT_LOWAT = getattr(socket, "TCP_NOTSENT_LOWAT", 25 if sys.platform == "linux" else None)
+# While a request is on its way, its progress is checked this often within the limit of a silence.
+_PROGRESS_CHECKS = 10
 
 
 @dataclass(frozen=True)
@@ -42,10 +49,13 @@ class Connection:
         self.deadline = 0.0
         self._http: http.client.HTTPConnection | None = None
 
+    def is_open_to(self, url: str) -> bool:
+        return url == self.url and self._http is not None and self._http.sock is not None
+
     def open(self, url: str, tls: ssl.SSLContext | None, silence_s: float, deadline: float) -> None:
         """Starts an attempt, on the socket of the previous one if that leads to the same node."""
         self.silence_s, self.deadline = silence_s, deadline
-        if url == self.url and self._http is not None and self._http.sock is not None:
+        if self.is_open_to(url):
             return
         self.close()
         self.url = url
@@ -67,11 +77,6 @@ class Connection:
         assert self._http is not None
         sock = self._http.sock
 
-        def pieces() -> Iterator[bytes]:
-            for start in range(0, len(request.body), PIECE_BYTES):
-                sock.settimeout(self.wait_s())
-                yield request.body[start : start + PIECE_BYTES]
-
         def timed_response(*args: Any, **options: Any) -> http.client.HTTPResponse:
             response = http.client.HTTPResponse(*args, **options)
             response.fp = io.BufferedReader(_TimedReader(response.fp.detach(), sock, self))
@@ -80,18 +85,32 @@ class Connection:
         self._http.response_class = timed_response  # type: ignore[assignment]
         target = urllib.parse.urlsplit(self.url).path.rstrip("/") + request.target
         length = {"Content-Length": str(len(request.body))} if request.body else {}
-        body = pieces() if request.body else None
         sock.settimeout(self.wait_s())
         # A node that refuses a large body responds before it closes the connection.
         with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
-            self._http.request(request.method, target, body, {**request.headers, **length})
+            self._http.request(request.method, target, None, {**request.headers, **length})
+            unsent = memoryview(request.body)
+            while unsent:
+                unsent = unsent[self.transfer(sock, partial(sock.send, unsent[:PIECE_BYTES])) :]
         return self._http.getresponse()
 
-    def wait_s(self) -> float:
-        left_s = self.deadline - time.monotonic()
+    def transfer(self, sock: socket.socket, send_or_receive: Callable[[], int]) -> int:
+        """A node that acknowledges more of the request meanwhile is not silent."""
+        since, queued = time.monotonic(), _unacknowledged_bytes(sock)
+        while True:
+            wait_s = self.wait_s(silent_s=time.monotonic() - since)
+            sock.settimeout(min(wait_s, self.silence_s / _PROGRESS_CHECKS) if queued else wait_s)
+            with contextlib.suppress(socket.timeout):
+                return send_or_receive()
+            before, queued = queued, _unacknowledged_bytes(sock)
+            if queued != before:
+                since = time.monotonic()
+
+    def wait_s(self, silent_s: float = 0) -> float:
+        left_s = min(self.silence_s - silent_s, self.deadline - time.monotonic())
         if left_s <= 0:
             raise socket.timeout("timed out")
-        return min(self.silence_s, left_s)
+        return left_s
 
     def close(self) -> None:
         if self._http is not None:
@@ -116,18 +135,26 @@ def _limit_unsent_bytes(sock: socket.socket) -> bool:
     return False
 
 
+def _unacknowledged_bytes(sock: socket.socket) -> int:
+    """0 where the kernel does not tell."""
+    if sys.platform == "linux":
+        with contextlib.suppress(OSError):
+            return int.from_bytes(fcntl.ioctl(sock, termios.TIOCOUTQ, bytes(4)), sys.byteorder)
+    return 0
+
+
 class _TimedReader(io.RawIOBase):
     """A socket's timeout starts anew with each read, so a trickle could outlast the deadline."""
 
     def __init__(self, raw: io.RawIOBase, sock: socket.socket, connection: Connection) -> None:
+        # `raw` only keeps the socket open, since it refuses to read again after a timeout.
         self._raw, self._sock, self._connection = raw, sock, connection
 
     def readable(self) -> bool:
         return True
 
     def readinto(self, buffer: Any) -> int | None:
-        self._sock.settimeout(self._connection.wait_s())
-        return self._raw.readinto(buffer)
+        return self._connection.transfer(self._sock, partial(self._sock.recv_into, buffer))
 
     def close(self) -> None:
         self._raw.close()

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import http.client
+import socket
 import ssl
 import time
 import urllib.parse
@@ -109,6 +110,8 @@ class Call:
         login = None if request.target == _LOGIN else transport.login
         token = rejected = None
         failed: set[str] = set()
+        # These responded with a transient error, and keep a share of the time for another attempt.
+        busy: set[str] = set()
         untrusted: set[str] = set()
         while True:
             if login is not None:
@@ -117,13 +120,19 @@ class Call:
             urls = transport.urls
             untried = [each for each in urls if each not in failed] or urls
             url = untried[0]
+            is_reused = self._connection.is_open_to(url)
             try:
-                response, content = self._attempt(url, len(set(untried)), request, is_stream)
+                response, content = self._attempt(url, len(busy.union(untried)), request, is_stream)
                 if response.status == 200:
                     return response, content
                 error = error_of(_problem_of(response, content))
+                busy.add(url)
             except NETWORK_ERRORS as cause:
                 self._connection.close()
+                # A healthy node closes idle connections too.
+                if is_reused and not isinstance(cause, socket.timeout):
+                    continue
+                busy.discard(url)
                 if isinstance(cause, ssl.SSLCertVerificationError):
                     untrusted.add(url)
                     if untrusted.issuperset(urls) and not self.is_in_doubt:
@@ -145,9 +154,9 @@ class Call:
                 failed.clear()
             self._back_off(error, have_all_failed)
 
-    def _attempt(self, url: str, untried: int, request: Request, is_stream: bool) -> Response:
+    def _attempt(self, url: str, shares: int, request: Request, is_stream: bool) -> Response:
         connection, tls = self._connection, self._transport.tls
-        share_s = self.left_s / min(untried, _SHARES_MAX)
+        share_s = self.left_s / min(shares, _SHARES_MAX)
         silence_s = min(self._silence_s, share_s)
         context = tls.context if isinstance(tls, TlsFiles) else tls
         connection.open(url, context, silence_s, self.deadline)

@@ -5,6 +5,7 @@ import http.server
 import json
 import socket
 import ssl
+import sys
 import threading
 import time
 import unittest
@@ -18,7 +19,7 @@ OK = (200, {"Content-Type": "text/plain", "RingKV-Time": "1"}, b"{}")
 
 
 @contextlib.contextmanager
-def stub(respond, tls=False):
+def stub(respond, tls=False, buffer_bytes=16384):
     """Yields the URL of a server. `respond` gets the handler, and returns a response or None."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
@@ -38,7 +39,7 @@ def stub(respond, tls=False):
 
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         # A small buffer lets the sender see the pace at which the server reads.
-        server.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16384)
+        server.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, buffer_bytes)
         server.socket.listen(128)
         if tls:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -78,6 +79,27 @@ class Deadlines(unittest.TestCase):
             self.assertEqual(RingKv([first, url], timeout=2).read("a").value, "{}")
             self.assertRaisesRegex(RingKvError, "OVERLOADED", RingKv([first]).read, "a")
 
+    def test_a_silent_node_leaves_time_for_one_that_was_busy(self):
+        for value in ["x", "x" * 100_000]:
+            responses = [OK, problem(503, "UNAVAILABLE", "same-id"), OK]
+
+            def busy_once(request, responses=responses):
+                return healthy(request) and responses.pop(0)
+
+            with stub(busy_once) as url, silent() as last:
+                self.assertEqual(RingKv([url, last], timeout=2).put("a", value), {})
+
+    def test_a_node_that_closed_an_idle_connection_is_not_left(self):
+        def close_unannounced(request):
+            request.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\na")
+
+        for tls in [False, True]:
+            with stub(close_unannounced, tls) as url, silent() as last:
+                urls = [url, last.replace("http", "https") if tls else last]
+                kv = RingKv(urls, timeout=2, ca_file=CLUSTER["ca"] if tls else None)
+                self.assertEqual([kv.read("a").value for _ in range(3)], ["a"] * 3)
+                self.assertEqual(kv.urls, urls)
+
     def test_a_response_that_trickles_for_ever_ends_at_the_deadline(self):
         for start in [b"HTTP/1.1 200 OK\r\nLong: ", b"HTTP/1.1 200 OK\r\n\r\n"]:
 
@@ -113,6 +135,23 @@ class Uploads(unittest.TestCase):
     def test_a_slow_upload_stays_with_its_node_if_its_progress_is_invisible(self):
         with mock.patch("ringkv.connection._NOTSENT_LOWAT", None):
             self.upload_slowly()
+
+    @unittest.skipUnless(sys.platform == "linux", "only Linux reports the bytes in flight")
+    def test_a_small_body_stays_with_its_node_while_it_moves(self):
+        """The upload takes 3 s, and a node may be silent for 1.5 s."""
+        sizes = []
+
+        def slow(request):
+            sizes.append(left := int(request.headers.get("Content-Length", 0)))
+            left -= len(request.rfile.read1(left))
+            while left and (piece := request.rfile.read1(min(500, left))):
+                left -= len(piece)
+                time.sleep(len(piece) / 5000)
+            return OK
+
+        with stub(slow, buffer_bytes=1) as url, mock.patch("ringkv.transport._SILENCE_S", 1.5):
+            RingKv(url).put("a", "x" * 16_000)
+        self.assertEqual(sizes, [0, 16_002])
 
     def test_an_upload_leaves_a_node_that_stops_reading(self):
         done = threading.Event()
