@@ -141,7 +141,8 @@ function adviceOnUnknown(cause: UnknownCause, { readAgain, overwrite }: Conflict
       ]
     case 'OWN_DOT_OLD':
       return [
-        'If you have already sent a later edit, no action is needed: that edit is stored.',
+        'In an offline session, call redo, and commit again.',
+        'The stored edit includes this one only if it was made on top of it. Otherwise make this edit again, with a later dot.',
         'If two devices share an actor name, give each its own.',
       ]
     case 'OTHER_INCARNATION':

@@ -1,6 +1,7 @@
 /** Two offline sessions of one actor: the cases that the enumeration of one key does not reach. */
 import assert from 'node:assert/strict'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
+import { describeConflict } from '../../../src/client/wire/conflicts.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -160,6 +161,7 @@ describe('two offline sessions of one actor', () => {
     second.export()
     const [conflict] = await sdk.conflictsOf(second.commit(kv))
     assert.deepEqual(conflict!.detail, { kind: 'unknown', cause: 'OWN_DOT_OLD' })
+    assert.match(describeConflict(conflict!), /call redo/)
     await redoAfterConflict(second)
     assert.equal(await stored(), 'second')
   })
