@@ -1,6 +1,6 @@
 /**
- * The benchmarks, by the question that they answer. Each is the program `bench/FOLDER/NAME.ts`,
- * whose first comment has the details.
+ * The benchmarks, by the question that they answer. Each is a program of that name in the folder of
+ * its question, and its first comment has the details.
  */
 
 /** The duration is an estimate, for the default options on a quiet machine with two cores. */
