@@ -43,7 +43,9 @@ const TRUNCATED_ACTORS_MIN = 4
 export function clockOf(source: Uint8Array | ConflictSide): VectorClock {
   const clock = types.isUint8Array(source) ? peekContext(source)?.clock : clockOfSide(source)
   if (clock === undefined) {
-    throw invalid(`clockOf takes a context or a side of a conflict, not ${describeTyped(source)}`)
+    throw invalid(
+      `clockOf takes the "context" of a read or write, or a side of a conflict such as "theirs", not ${describeTyped(source)}`,
+    )
   }
   const entries = clock.actors.map((actor, at) => [actor, clock.counters[at]!] as const)
   return { counters: Object.fromEntries(entries), dropped: clock.dropped }
@@ -105,7 +107,9 @@ function clockOfSide(side: ConflictSide | undefined): SortedClock | undefined {
 
 function checked(clock: VectorClock): SortedClock {
   if (isClock(clock)) return sortedClock(clock)
-  throw invalid(`compareClocks takes clocks from clockOf or history, not ${describeTyped(clock)}`)
+  throw invalid(
+    `compareClocks takes clocks from clockOf or history, not ${describeTyped(clock)}; for a side of a conflict, pass clockOf(side)`,
+  )
 }
 
 function isClock(given: unknown): given is VectorClock {
