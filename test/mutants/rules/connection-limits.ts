@@ -53,8 +53,8 @@ export const CONNECTION_LIMITS: MutantGroup = {
       name: 'active-transfer-evicted',
       rule: 'a client that stalls does not displace one that makes progress',
       where: 'src/server/flow/memory/pool.ts',
-      find: 'held * (this.flow - since + this.bytesMax / 2)',
-      put: 'held',
+      find: ' * (this.flow - since + this.bytesMax / 2)',
+      put: '',
       caughtBy: POOLS,
     },
     {

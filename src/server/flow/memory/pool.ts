@@ -191,7 +191,7 @@ export class EvictingPool<Holder extends Evictable = Evictable> extends BasePool
       let [victim, highest] = [holder, 0]
       for (const [each, { bytes: held, since }] of this.held) {
         // A short pause counts for little, so among active holders the largest is evicted.
-        const cost = held * (this.flow - since + this.bytesMax / 2)
+        const cost = this.evictableOf(each, held) * (this.flow - since + this.bytesMax / 2)
         if (cost > highest) [victim, highest] = [each, cost]
       }
       this.set(victim, 0, 0)
@@ -224,6 +224,11 @@ export class EvictingPool<Holder extends Evictable = Evictable> extends BasePool
 
   protected get evictableBytes(): number {
     return this.used
+  }
+
+  /** The part of a holder's bytes that counts in the choice of a victim. */
+  protected evictableOf(_holder: Holder, bytes: number): number {
+    return bytes
   }
 
   protected isShort(): boolean {

@@ -4,6 +4,7 @@
  */
 import { WaitQueue, type WaitQueueOptions } from '../../../flow/wait-queue.ts'
 import type { Waiter } from '../../../flow/waiter.ts'
+import { RESPONSE_BYTES_MAX } from '../../../net/wire/response-size.ts'
 import { EvictingPool, type Evictable, type Size } from './pool.ts'
 
 /** A request never waits for this many bytes of rows. */
@@ -34,6 +35,8 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
   private readonly waiting: WaitQueue<WaitingRead>
   /** The waiting reads of each request. */
   private readonly reads = new Map<Reader, Set<WaitingRead>>()
+  /** The holder of a response above the usual size, and its unsent bytes beyond that size. */
+  private oversized: { readonly holder: Reader; bytes: number } | undefined = undefined
 
   constructor(options: WaitQueueOptions, ...size: Size) {
     super(...size)
@@ -43,6 +46,17 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
   /** Whether a new read may start now. A request that holds rows must finish to free them. */
   hasRoom(reader: Reader): boolean {
     return this.fitsRead(reader) && (this.rows.has(reader) || !this.waiting.isClaimed())
+  }
+
+  /**
+   * Like `hold`, after a response of `size` bytes was added. The elements of a pop may exceed the
+   * whole pool, and an eviction would then repeat with every retry. For one holder at a time, the
+   * bytes beyond the usual size of a response therefore cause no eviction, unless it stalls.
+   */
+  holdResponse(holder: Evictable & Reader, bytes: number, size: number): void {
+    const excess = Math.min(size, bytes) - RESPONSE_BYTES_MAX
+    if (excess > 0) this.oversized ??= { holder, bytes: excess }
+    this.hold(holder, bytes)
   }
 
   holdRows(reader: Reader, bytes: number): void {
@@ -70,7 +84,11 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
   }
 
   protected override get evictableBytes(): number {
-    return this.used - this.rowBytes
+    return this.used - this.rowBytes - (this.oversized?.bytes ?? 0)
+  }
+
+  protected override evictableOf(holder: Reader, bytes: number): number {
+    return holder === this.oversized?.holder ? bytes - this.oversized.bytes : bytes
   }
 
   override evictStalled(checks: number): void {
@@ -89,6 +107,10 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
 
   protected override changed(holder: Reader, change: number): void {
     super.changed(holder, change)
+    if (holder === this.oversized?.holder && change < 0) {
+      this.oversized.bytes += change
+      if (this.oversized.bytes <= 0) this.oversized = undefined
+    }
     const bytes = (this.byPeer.get(holder.peer) ?? 0) + change
     if (bytes === 0) this.byPeer.delete(holder.peer)
     else this.byPeer.set(holder.peer, bytes)

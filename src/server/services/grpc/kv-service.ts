@@ -216,7 +216,7 @@ class Call implements TicketOwner, Evictable {
       const hasMore = this.advance(response)
       call.write(encoded, () => this.sent(hasMore))
     }
-    intake.pools.responses.hold(this, encoded.bytes.length)
+    intake.pools.responses.holdResponse(this, encoded.bytes.length, encoded.bytes.length)
   }
 
   /** Updates the request of a stream for its next response. Returns false after the last one. */

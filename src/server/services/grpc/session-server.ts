@@ -512,7 +512,8 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
         bytesMaxOf(response),
       )
       intake.bytes.sent += size
-      if (size > SMALL_BYTES) intake.pools.responses.hold(this, responses.pendingBytes)
+      if (size > SMALL_BYTES)
+        intake.pools.responses.holdResponse(this, responses.pendingBytes, size)
     } catch (error) {
       if (error instanceof MessageTooLarge) {
         const shrunk = { ...shrinkResponse(response, error.size), id }

@@ -129,7 +129,7 @@ export class Responder implements Evictable {
         resolve()
       }
       response.on(event, done).on('close', done).setTimeout(timeouts.slowReaderMs, expired)
-      intake.pools.responses.hold(this, response.writableLength)
+      intake.pools.responses.holdResponse(this, response.writableLength, response.writableLength)
     })
   }
 }

@@ -39,6 +39,22 @@ describe('the pool of responses', () => {
     )
   })
 
+  it('lets one response at a time exceed it, unless that one stalls', () => {
+    function popped(peer: string) {
+      const holder = { peer, evict: () => void events.push(`evicted ${peer}`) }
+      pool.holdResponse(holder, 129 * MIB, 129 * MIB)
+      return holder
+    }
+    unsent('other', 1)
+    pool.hold(popped('first'), 0)
+    popped('second')
+    assert.deepEqual([events, pool.usedBytes], [[], 130 * MIB])
+    popped('third')
+    assert.deepEqual(events, ['evicted third'])
+    for (let check = 0; check < 3; check++) pool.evictStalled(2)
+    assert.deepEqual(events.at(-1), 'evicted second')
+  })
+
   it('gives its turn to a connection that holds a little, among many that hold nothing', () => {
     unsent('many callers', 1)
     const [sent] = ['a', 'b', 'c', 'd', 'e'].map((peer) => unsent(peer, 20))
