@@ -532,7 +532,8 @@ export class ShardRead {
     const { read } = this.call
     const { reads } = environment.pools
     const keepsValues = read.kind === 'get' && read.sizesOnly !== true
-    const maxBytes = keepsValues ? LOADED_BYTES_MAX : Infinity
+    // A range of a list and the retry of a pop need one key's value, whatever its size.
+    const maxBytes = keepsValues && read.keys.length > 1 ? LOADED_BYTES_MAX : Infinity
     this.enter('engine_read')
     const { headLoads } = environment
     if (this.endIfAbandoned() || (keepsValues && headLoads.join(fetch, () => this.step()))) return
