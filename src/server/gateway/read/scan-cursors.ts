@@ -24,7 +24,7 @@ export function scanError(page: ScanPage, error: RingKvError): RingKvError {
  * A ring-order scan passes keys outside its range, which its user may not be allowed to read. If a
  * page stops at such a key, this returns an equivalent position without that key or its hash.
  * @param doneTo the token of the last row returned, or at which the page began
- * @param keyBytes the maximum length of a key
+ * @param keyBytes the maximum length of a new key. A stored one may be longer.
  */
 export function positionToShow(
   page: ScanPage,
@@ -38,7 +38,7 @@ export function positionToShow(
   if (token > doneTo)
     return { token: roundestIn(token - (token - doneTo) * BLUR, token), key: none }
   // The page did not get past one partition. Skip its keys below or above the range.
-  if (key < page.start) return { token, key: keyBefore(page.start, keyBytes) }
+  if (key < page.start) return { token, key: keyBefore(page.start, Math.max(keyBytes, key.length)) }
   return token + 1 < TOKEN_END ? { token: token + 1, key: none } : undefined
 }
 
@@ -49,7 +49,7 @@ function roundestIn(low: number, high: number): number {
   return high - (high % unit)
 }
 
-/** The greatest possible key below `bound`. */
+/** The greatest key below `bound` among those of up to `keyBytes` bytes. */
 function keyBefore(bound: Key, keyBytes: number): Key {
   const last = bound.charCodeAt(bound.length - 1)
   const rest = bound.slice(0, -1)
