@@ -97,13 +97,14 @@ function keyWithin(
   bytes: Uint8Array | null | undefined,
 ): Key {
   const size = bytes?.length ?? 0
-  if (size === 0 || size > bytesMax) {
-    throw new RingKvError(
-      'KEY_INVALID',
-      `a key of ${size} bytes: a key must have 1 to ${context.limits.keyBytes} bytes`,
-    )
-  }
+  if (size === 0 || size > bytesMax) throw keyInvalid(context, size)
   return keyOfBytes(bytes!)
+}
+
+/** The error for a key of `size` bytes that is empty or too long. */
+export function keyInvalid({ limits }: RequestContext, size: number): RingKvError {
+  const message = `a key of ${size} bytes: a key must have 1 to ${limits.keyBytes} bytes`
+  return new RingKvError('KEY_INVALID', message)
 }
 
 /** Like `keyOf`, but the key may be empty. @throws RingKvError KEY_INVALID */

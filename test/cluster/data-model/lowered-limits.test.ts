@@ -1,6 +1,7 @@
 /** A lower size limit refuses new data, and leaves stored data readable and removable. */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
+import { wire } from '../../../src/net/wire/protobuf.ts'
 import { changeSettings } from '../../../src/server/services/admin/settings.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -8,6 +9,7 @@ import { RigSdk } from '../rig/rig-sdk.ts'
 const TEXT = 'v'.repeat(500)
 const PREFIX = `{p}${'k'.repeat(100)}`
 const long = (name: string): string => `${PREFIX}:${name}`
+const removalFrom = (key: string) => ({ op: 'remove', key, elements: ['a'] }) as const
 
 describe('data that exceeds lowered limits', () => {
   let cluster: RigCluster
@@ -21,7 +23,7 @@ describe('data that exceeds lowered limits', () => {
       name,
       value,
     }))
-    await run(changeSettings(cluster.node(1).node, { settings, plan: false }))
+    await run(changeSettings(cluster.node(1).node, new wire.ChangeSettingsRequest({ settings })))
     await cluster.time.pass(1_500)
   }
 
@@ -77,6 +79,8 @@ describe('data that exceeds lowered limits', () => {
 
   it('can be compared, scanned and deleted by transactions', async () => {
     const key = long('document')
+    await run(kv.transactOnce({ then: [removalFrom(long('list'))] }))
+    assert.equal(await run(kv.listLength(long('list'))), 3)
     const compare = [{ key, is: '=', value: { text: TEXT } }] as const
     assert((await run(kv.transactOnce({ compare, then: [{ op: 'delete', key }] }))).succeeded)
     await run(
@@ -96,6 +100,10 @@ describe('data that exceeds lowered limits', () => {
       ['KEY_INVALID', () => kv.increment(key, 1n)],
       ['KEY_INVALID', () => kv.listAppend(key, ['v'])],
       ['KEY_INVALID', () => kv.listPrepend(key, ['v'])],
+      // A removal would create an empty list.
+      ['KEY_INVALID', () => kv.listRemove(key, ['v'])],
+      ['KEY_INVALID', () => kv.transactOnce({ then: [long('list'), key].map(removalFrom) })],
+      ['KEY_INVALID', () => kv.transact((tx) => tx.listRemove(key, ['v']))],
       ['KEY_INVALID', () => kv.mergePatch(key, { a: 1 })],
       ['KEY_INVALID', () => kv.transactOnce({ then: [{ op: 'put', key, value: 'v' }] })],
       ['KEY_INVALID', () => kv.transact((tx) => tx.put(key, 'v'))],

@@ -43,6 +43,8 @@ import {
 } from './transaction-plan.ts'
 import { currentTimestamp } from '../read/read-timestamp.ts'
 import { locationsIn } from '../shared/former-keyspaces.ts'
+import { checkKeysExist, removesFromLongKey } from '../shared/long-keys.ts'
+import type { TransactOperation } from '../../../shard/messages/command.ts'
 import { rulesOf } from '../../../versions/evaluation-rules.ts'
 
 export class GatewayTransactions {
@@ -99,7 +101,7 @@ export class GatewayTransactions {
     const call = new TransactionCall(context, from, request, identity, { transaction, tokens, age })
     const run = (): void =>
       this.reservations.start(from, call, body.reserve === true, () => start(call))
-    call.unlessAttempted(() => this.turns.whenDue(from.peer, call, run))
+    call.unlessAttempted(() => checkRemovals(call, () => this.turns.whenDue(from.peer, call, run)))
   }
 
   commit(from: Requester, request: wire.Request, body: wire.CommitRequest.$Properties): void {
@@ -129,7 +131,7 @@ export class GatewayTransactions {
     const tokens = tokensOf(context, [...reads, ...writes])
     for (const { token } of ranges) tokens.push(token)
     const call = new TransactionCall(context, from, request, identity, { transaction, tokens, age })
-    if (outdated === undefined) call.unlessAttempted(() => start(call))
+    if (outdated === undefined) call.unlessAttempted(() => checkRemovals(call, () => start(call)))
     else call.recoverOutcome(outdated)
   }
 
@@ -183,6 +185,19 @@ export class GatewayTransactions {
             withPopped({ resolve: { ...resolve, popped: encodeValue(taken).list! } }),
           )
       })
+    })
+  }
+}
+
+/** Calls `run` unless a removal would create a key above `keyBytes`. A refusal fences the id. */
+function checkRemovals(call: TransactionCall, run: () => void): void {
+  const { context, deadlineMs } = call
+  const { then, otherwise } = call.request.transaction
+  const isLong = (operation: TransactOperation): boolean => removesFromLongKey(context, operation)
+  if (!then.some(isLong) && !otherwise.some(isLong)) run()
+  else {
+    checkKeysExist(context, [...then, ...otherwise].filter(isLong), deadlineMs, (refusal) => {
+      call.resume(refusal === undefined ? run : () => call.recoverOutcome(refusal))
     })
   }
 }

@@ -16,6 +16,7 @@ import { revealsVersion } from '../../../shard/evaluation/operations.ts'
 import type { CommandOf, WriteOperation } from '../../../shard/messages/command.ts'
 import type { CommandReply } from '../../../shard/messages/request.ts'
 import type { Rejection, WriteResult } from '../../../txn/types.ts'
+import { checkKeysExist, removesFromLongKey } from '../shared/long-keys.ts'
 import { RangeDeletion } from './range-deletion.ts'
 import type { KeyLocation } from '../shared/former-keyspaces.ts'
 import { recallPop } from '../lists/recall-pop.ts'
@@ -207,15 +208,26 @@ class WriteRequest {
   start(): void {
     const { context, former, deadlineMs } = this
     if (former.length === 0) {
-      this.propose()
+      this.checkAndPropose()
       return
     }
     const retry = { id: this.command.id, tokens: [this.token], former, deadlineMs }
     findEarlierAttempt(context, retry, (attempt) => {
-      if (attempt === undefined) this.propose()
+      if (attempt === undefined) this.checkAndPropose()
       else if (attempt instanceof RingKvError) this.finish(attempt)
       else this.onDuplicate(attempt)
     })
+  }
+
+  private checkAndPropose(): void {
+    const { context, write, deadlineMs } = this
+    if (!removesFromLongKey(context, write)) this.propose()
+    else {
+      checkKeysExist(context, [write], deadlineMs, (refusal) => {
+        if (refusal === undefined) this.propose()
+        else this.finish(refusal)
+      })
+    }
   }
 
   private propose(): void {
