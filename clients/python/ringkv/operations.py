@@ -96,7 +96,7 @@ def apply_once(call: Call, write: Write, first: Headers) -> Json:
 
 def _is_invalid(error: RingKvError) -> bool:
     """Status 408 means that only this copy of the request arrived too slowly."""
-    return error.code in ("INVALID_ARGUMENT", "KEY_INVALID") and error.problem.get("status") != 408
+    return error.code == "INVALID_ARGUMENT" and error.problem.get("status") != 408
 
 
 def _resolve(call: Call, write: Write, operation: Headers) -> str | None:
