@@ -1,5 +1,6 @@
 /** Two offline sessions of one actor: the cases that the enumeration of one key does not reach. */
 import assert from 'node:assert/strict'
+import { RingKvError } from '../../../src/base/errors.ts'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
 import { describeConflict } from '../../../src/client/wire/conflicts.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
@@ -96,6 +97,67 @@ describe('two offline sessions of one actor', () => {
       assert.deepEqual([await stored(tied), await stored(other)], ['second', 'second'])
     })
   }
+
+  /** A client whose reads fail with the code. */
+  function unableToRead(code: RingKvError['code']): Client {
+    const invoke = (...args: Parameters<Client['core']['invoke']>): Promise<unknown> =>
+      args[0].kind === 'read'
+        ? Promise.reject(new RingKvError(code, code))
+        : kv.core.invoke(...args)
+    return { core: Object.create(kv.core, { invoke: { value: invoke } }) } as never
+  }
+
+  for (const code of ['NO_QUORUM', 'DEADLINE'] as const) {
+    it(`are told to commit again if the search for a tie ends with ${code}`, async () => {
+      const [several, one] = [open(), open()]
+      for (const name of [`${key}a`, `${key}b`]) several.put(name, 'new')
+      one.put(key, 'new')
+      const repeated = imported(one.export())
+      await run(one.commit(kv))
+      for (const session of [several, repeated]) {
+        assert.equal((await sdk.errorOf(session.commit(unableToRead(code)))).code, 'RETRY')
+        assert.equal((await run(session.commit(kv)))[0]!.value, 'new')
+      }
+    })
+  }
+
+  it('commit several keys although a stored value is too large to read', async () => {
+    const session = open()
+    for (const name of [key, `${key}b`]) session.put(name, 'new')
+    await run(session.commit(unableToRead('ANSWER_TOO_LARGE')))
+    assert.equal(await stored(), 'new')
+  })
+
+  for (const count of [1, 2]) {
+    it(`store the same put again after another writer's, in a commit of size ${count}`, async () => {
+      const start = (): OfflineSession => {
+        const session = open()
+        for (const name of [key, `${key}b`].slice(0, count)) session.put(name, 'running')
+        session.export()
+        return session
+      }
+      await run(start().commit(kv))
+      await run(kv.put(key, 'stopped'))
+      await redoAfterConflict(start())
+      assert.equal(await stored(), 'running')
+    })
+  }
+
+  it('recognize a redone edit that is stored, although the next one was dated ahead', async () => {
+    const [first] = await twins(0n)
+    first!.increment(key, 1n)
+    await cluster.time.pass(10)
+    await run(first!.redo(kv, [key]))
+    const restored = imported(first!.export())
+    await run(first!.commit(kv))
+    await run(kv.increment(key, 10n))
+    wall += HOUR_MICROS
+    restored.increment(key, 100n)
+    const again = imported(restored.export())
+    assert.equal((await sdk.errorOf(again.commit(kv))).code, 'CLOCK_AHEAD')
+    await redoAfterConflict(again)
+    assert.equal(await stored(), 111n)
+  })
 
   it('tell two puts with one timestamp apart by their TTLs', async () => {
     const [first, second] = [open(), open()]

@@ -267,8 +267,8 @@ export const CONFLICTS: MutantGroup = {
       name: 'unsent-edit-taken-as-stored',
       rule: 'redo skips an edit only if a commit of this session has stored it',
       where: 'src/client/api/offline/offline-stored.ts',
-      find: 'if (isOwnEvent(pending, event)) {',
-      put: 'if (isOwnEvent(pending, event) || !event.isPruned) {',
+      find: 'if (isOwnEvent(pending, event, head)) {',
+      put: 'if (isOwnEvent(pending, event, head) || !event.isPruned) {',
       caughtBy: { tests: [TWO] },
     },
     {
@@ -293,6 +293,14 @@ export const CONFLICTS: MutantGroup = {
       where: 'src/client/api/offline/offline-recognize.ts',
       find: 'resultsIn(each, event) ?? maybeSent',
       put: 'resultsIn(each, event) !== undefined || maybeSent',
+      caughtBy: { tests: [TWO] },
+    },
+    {
+      name: 'equal-put-taken-as-stored',
+      rule: 'an unsent put is not taken for an equal one whose value has been replaced',
+      where: 'src/client/api/offline/offline-recognize.ts',
+      find: 'const isFetched = state.read.context.length > 0',
+      put: 'const isFetched = state.read.context.length >= 0',
       caughtBy: { tests: [TWO] },
     },
     {
@@ -325,6 +333,14 @@ export const CONFLICTS: MutantGroup = {
       where: 'src/client/api/offline/offline-key.ts',
       find: 'first <= copied ? earliest : dot',
       put: 'first <= copied ? dot : dot',
+      caughtBy: { tests: [TWO] },
+    },
+    {
+      name: 'clamped-before-redo',
+      rule: 'an edit that was dated ahead is no part of a commit that was made before it',
+      where: 'src/client/api/offline/offline-key.ts',
+      find: '(each.date <= dot ? each.date : first) + 1',
+      put: 'first + 1',
       caughtBy: { tests: [TWO] },
     },
     {

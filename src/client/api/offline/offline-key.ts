@@ -274,7 +274,8 @@ export function withClampedDates(before: OfflineKeyState, now: number): OfflineK
     const first = firstDateOf(each)
     if (first > maybeSentThrough) earliest = Math.min(Math.max(earliest, maybeSentThrough + 1), dot)
     const firstDate = first <= dot ? first : first <= copied ? earliest : dot
-    if (first <= dot) earliest = Math.min(first + 1, dot)
+    // The next operation was made after this one, and after any redo that gave it a valid date.
+    if (first <= dot) earliest = Math.min((each.date <= dot ? each.date : first) + 1, dot)
     return { ...each, date: Math.min(each.date, dot), firstDate }
   })
   return { ...state, edit: { ...edit, operations } }

@@ -23,17 +23,27 @@ import {
   newestMaybeSent,
   possibleDots,
   type OfflineKeyState,
+  type OfflineVersion,
 } from './offline-key.ts'
 
 /**
  * If the session or the history no longer has the values to compare, the dot alone decides, so that
  * a commit can be repeated after any time. It does not if the edit was only exported.
+ * @param head the key's newest version
  */
-export function isOwnEvent(state: OfflineKeyState, event: ActorEvent): boolean {
+export function isOwnEvent(
+  state: OfflineKeyState,
+  event: ActorEvent,
+  head: OfflineVersion,
+): boolean {
   if (event.isPruned || !possibleDots(state).includes(event.counter)) return false
   const sent = stateAt(state, event.counter)
   const maybeSent = event.counter <= newestMaybeSent(state)
   if (sent === undefined) return maybeSent
+  // A device whose clock starts at a fixed time may make the same put at each start. To take it for
+  // the earlier one is harmless only while the key still has that value.
+  const isFetched = state.read.context.length > 0
+  if (!maybeSent && !isFetched && !isSameValue(event.version.value, head.value)) return false
   // The commit may have found that an assumed expiry did not take place.
   return [sent, withoutExpiry(sent)].some((each) => resultsIn(each, event) ?? maybeSent)
 }

@@ -406,7 +406,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * `actor`. A call waits for an earlier `commit`, `redo` or `takeTheirs` of the session.
    * @throws `CONFLICT` if any key cannot be resolved; nothing is written. `details` explains such
    *   keys (see `isConflict`). Call `redo` or `takeTheirs` for them, and repeat until it commits.
-   * @throws `RETRY` if other writers kept the keys busy until the timeout; nothing is written.
+   * @throws `RETRY` if other writers kept the keys busy until the timeout, or the keys could not be
+   *   read by then; nothing is written.
    * @throws `OUTCOME_UNKNOWN` if the response was lost. Commit again: no edit is applied twice.
    * @throws `CLOCK_AHEAD` if the device's clock had run ahead. The edits now have new timestamps,
    *   by which the store recognizes them, so export again if you persist the session, then commit

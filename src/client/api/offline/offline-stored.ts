@@ -50,7 +50,7 @@ export async function storedDot(
   const others: ActorEvent[] = []
   let stored = 0
   for await (const event of eventsOfActor(core, search, options)) {
-    if (isOwnEvent(pending, event)) {
+    if (isOwnEvent(pending, event, head)) {
       stored = event.counter
       break
     }

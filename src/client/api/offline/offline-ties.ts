@@ -5,9 +5,10 @@
  * A repetition writes nothing, so a commit of one key is checked afterwards, from its response. A
  * commit of several must not write the others, so it is also checked before it is sent.
  */
-import { hasCode, rejectionError, type RingKvError } from '../../../base/errors.ts'
+import { hasCode, rejectionError, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyString, keyText } from '../../../base/ids.ts'
 import { slicesOf } from '../../../base/iterators.ts'
+import { messageOf } from '../../../base/message-of.ts'
 import { counterOf } from '../../../versions/vector-clock.ts'
 import type { Conflict, ConflictSide } from '../../wire/conflicts.ts'
 import type { ConflictDetails } from '../../wire/errors.ts'
@@ -54,7 +55,7 @@ export class TieCheck {
     const states = [...this.states.values()]
     // A tie with an earlier dot of the edit would make the store overwrite the other session's.
     if (states.length === 1 && markSent(states[0]!).sent.length === 1) return new Map()
-    return this.tiesWith(await this.readHeads())
+    return retryIfUnreachable(async () => this.tiesWith(await this.readHeads()))
   }
 
   async after({ results, timestamp }: OneShotResult): Promise<Ties> {
@@ -64,9 +65,11 @@ export class TieCheck {
     if (result?.kind === 'written') {
       if (result.timestamp === timestamp) return new Map()
       const [id, state] = open[0]!
-      const heads = await this.readHeads()
-      if (possibleDots(state).includes(dotOf(state.edit!))) return this.tiesWith(heads)
-      return new Map([[id, this.conflictOf(state, heads[0])]])
+      return retryIfUnreachable(async () => {
+        const heads = await this.readHeads()
+        if (possibleDots(state).includes(dotOf(state.edit!))) return this.tiesWith(heads)
+        return new Map([[id, this.conflictOf(state, heads[0])]])
+      })
     }
     // The results of a commit across shards do not show a repetition, but its versions do.
     try {
@@ -79,12 +82,12 @@ export class TieCheck {
     }
   }
 
-  /** None for a user who may only write. */
+  /** None if a value is too large to read, because an edit may still replace it. */
   private async readHeads(): Promise<FetchedVersion[]> {
     try {
       return await readVersions(this.core, [...this.states.values()], this.remaining())
     } catch (error) {
-      if (hasCode(error, 'PERMISSION_DENIED')) return []
+      if (hasCode(error, 'ANSWER_TOO_LARGE')) return []
       throw error
     }
   }
@@ -108,7 +111,7 @@ export class TieCheck {
     const search = { actor, state, head, dots }
     for await (const event of eventsOfActor(this.core, search, this.remaining())) {
       if (event.isPruned || !dots.includes(event.counter)) return false
-      if (!isOwnEvent(state, event)) return true
+      if (!isOwnEvent(state, event, head)) return true
       if (event.counter === dots.at(-1)) this.repeated.add(id)
       return false
     }
@@ -132,6 +135,16 @@ export class TieCheck {
       mine: { ...mine, clock: { ...mine.clock, [actor]: dotOf(state.edit!) } },
       newestContext: head?.read.context ?? new Uint8Array(0),
     }
+  }
+}
+
+/** Programs repeat a commit after `RETRY`, but do not expect the errors of a read from it. */
+async function retryIfUnreachable(check: () => Promise<Ties>): Promise<Ties> {
+  try {
+    return await check()
+  } catch (error) {
+    if (!hasCode(error, 'NO_QUORUM') && !hasCode(error, 'DEADLINE')) throw error
+    throw new RingKvError('RETRY', `the commit could not read its keys: ${messageOf(error)}`)
   }
 }
 
