@@ -8,14 +8,11 @@ import { enumerate, nameOf, POLICIES, TYPES } from './offline-sequences.ts'
 const RIG = { RigCluster, RigSdk }
 const DEPTH = process.env['SEQUENCE_DEPTH']
 /** One more step takes ten times as long, so by default only these get four. */
-const DEEPER = ['list auto']
+const DEEPER = ['list auto', 'json lww']
 /** By default, the sequences with several sessions run once for each type, under each policy. */
 const WITH_RESTARTS = ['int auto', 'json auto', 'list lww', 'string text', 'bytes abort']
 const RESOLVED = { auto: 'MERGED', text: 'MERGED', abort: 'CONFLICT POLICY_ABORT', lww: 'WON' }
-/** For other types than strings, `text` is the same as `auto`. */
-const PAIRS = Object.keys(TYPES).flatMap((type) =>
-  POLICIES.filter((it) => it !== 'text' || type === 'string').map((it) => [type, it] as const),
-)
+const PAIRS = Object.keys(TYPES).flatMap((type) => POLICIES.map((it) => [type, it] as const))
 
 /** Asserts that no run has a violation, and that each of the outcomes occurs. */
 async function assertKept(runs: ReturnType<typeof enumerate>, expected: string[]): Promise<void> {
