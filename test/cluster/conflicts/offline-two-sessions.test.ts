@@ -129,7 +129,7 @@ describe('two offline sessions of one actor', () => {
   })
 
   for (const count of [1, 2]) {
-    it(`store the same put again after another writer's, in a commit of size ${count}`, async () => {
+    it(`fail on an equal put that another writer has replaced, in a commit of size ${count}`, async () => {
       const start = (): OfflineSession => {
         const session = open()
         for (const name of [key, `${key}b`].slice(0, count)) session.put(name, 'running')
@@ -138,8 +138,11 @@ describe('two offline sessions of one actor', () => {
       }
       await run(start().commit(kv))
       await run(kv.put(key, 'stopped'))
-      await redoAfterConflict(start())
-      assert.equal(await stored(), 'running')
+      const restarted = start()
+      await sdk.conflictsOf(restarted.commit(kv))
+      // An import of its export may have made the first commit.
+      assert.equal((await sdk.errorOf(restarted.redo(kv, [key]))).code, 'CONFLICT')
+      assert.deepEqual([await stored(), restarted.pending.length], ['stopped', count])
     })
   }
 

@@ -267,8 +267,8 @@ export const CONFLICTS: MutantGroup = {
       name: 'unsent-edit-taken-as-stored',
       rule: 'redo skips an edit only if a commit of this session has stored it',
       where: 'src/client/api/offline/offline-stored.ts',
-      find: 'if (isOwnEvent(pending, event, head)) {',
-      put: 'if (isOwnEvent(pending, event, head) || !event.isPruned) {',
+      find: 'if (isOwnEvent(pending, event)) {',
+      put: 'if (isOwnEvent(pending, event) || !event.isPruned) {',
       caughtBy: { tests: [TWO] },
     },
     {

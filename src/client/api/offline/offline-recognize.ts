@@ -29,23 +29,28 @@ import {
 /**
  * If the session or the history no longer has the values to compare, the dot alone decides, so that
  * a commit can be repeated after any time. It does not if the edit was only exported.
- * @param head the key's newest version
  */
-export function isOwnEvent(
-  state: OfflineKeyState,
-  event: ActorEvent,
-  head: OfflineVersion,
-): boolean {
+export function isOwnEvent(state: OfflineKeyState, event: ActorEvent): boolean {
   if (event.isPruned || !possibleDots(state).includes(event.counter)) return false
   const sent = stateAt(state, event.counter)
   const maybeSent = event.counter <= newestMaybeSent(state)
   if (sent === undefined) return maybeSent
-  // A device whose clock starts at a fixed time may make the same put at each start. To take it for
-  // the earlier one is harmless only while the key still has that value.
-  const isFetched = state.read.context.length > 0
-  if (!maybeSent && !isFetched && !isSameValue(event.version.value, head.value)) return false
   // The commit may have found that an assumed expiry did not take place.
   return [sent, withoutExpiry(sent)].some((each) => resultsIn(each, event) ?? maybeSent)
+}
+
+/**
+ * Whether an event that `isOwnEvent` accepts may instead be the same put from an earlier start of a
+ * device whose clock starts at a fixed time. That only matters once `head` has another value.
+ */
+export function mayBeEarlierPut(
+  state: OfflineKeyState,
+  event: ActorEvent,
+  head: OfflineVersion,
+): boolean {
+  const isFetched = state.read.context.length > 0
+  if (isFetched || event.counter <= newestMaybeSent(state)) return false
+  return !isSameValue(event.version.value, head.value)
 }
 
 export function isSameValue(a: Value | undefined, b: Value | undefined): boolean {

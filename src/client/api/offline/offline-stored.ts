@@ -25,7 +25,7 @@ import {
   type OfflineKeyState,
   type OfflineVersion,
 } from './offline-key.ts'
-import { isOwnEvent, isSameValue } from './offline-recognize.ts'
+import { isOwnEvent, isSameValue, mayBeEarlierPut } from './offline-recognize.ts'
 
 /** An edit that is dated further ahead may have got `CLOCK_AHEAD`, in microseconds. */
 const AHEAD_MICROS = 100_000
@@ -50,7 +50,8 @@ export async function storedDot(
   const others: ActorEvent[] = []
   let stored = 0
   for await (const event of eventsOfActor(core, search, options)) {
-    if (isOwnEvent(pending, event, head)) {
+    if (isOwnEvent(pending, event)) {
+      if (mayBeEarlierPut(pending, event, head)) throw undetermined(state)
       stored = event.counter
       break
     }

@@ -27,7 +27,7 @@ import {
   type OfflineKeyState,
   type OfflineVersion,
 } from './offline-key.ts'
-import { isOwnEvent } from './offline-recognize.ts'
+import { isOwnEvent, mayBeEarlierPut } from './offline-recognize.ts'
 
 /** The number of keys whose histories are read concurrently. */
 const KEYS_AT_ONCE = 16
@@ -111,7 +111,7 @@ export class TieCheck {
     const search = { actor, state, head, dots }
     for await (const event of eventsOfActor(this.core, search, this.remaining())) {
       if (event.isPruned || !dots.includes(event.counter)) return false
-      if (!isOwnEvent(state, event, head)) return true
+      if (!isOwnEvent(state, event) || mayBeEarlierPut(state, event, head)) return true
       if (event.counter === dots.at(-1)) this.repeated.add(id)
       return false
     }
