@@ -91,7 +91,7 @@ describe('the versions that ringkv-deploy installs', () => {
     await site.run('upgrade', PREVIOUS, '--package', 'none')
     assert.deepEqual(site.releases, [PREVIOUS, PREVIOUS, PREVIOUS])
     await site.run('upgrade', VERSION, '--finalize')
-    const late = RegExp(`cannot be lowered; use ${VERSION} or newer`)
+    const late = RegExp(`cannot be lowered; use ${RELEASE.versions.at(-1)!.software} or newer`)
     await assertRefused(late, 'upgrade', PREVIOUS)
     // The data directories know the cluster version when no node runs.
     await site.run('stop')

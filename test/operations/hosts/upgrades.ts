@@ -103,7 +103,7 @@ export function upgrades(story: Story): void {
   it('then refuses a rollback before it stops any node', async () => {
     const before = INITIAL.map((id) => story.pidsOn(id))
     const ended = await story.administrator.expectExit(EXIT_CONFLICT, 'upgrade', story.previous!)
-    assertPrinted(ended, `cannot be lowered; use ${VERSION} or newer`)
+    assertPrinted(ended, `cannot be lowered; use ${RELEASE.versions.at(-1)!.software} or newer`)
     assert.deepEqual(
       INITIAL.map((id) => story.pidsOn(id)),
       before,
