@@ -284,7 +284,7 @@ describe('client: low-water mark', () => {
     await kv.close()
   })
 
-  it('stays at an unknown outcome until it is resolved', async () => {
+  it('stays at an unknown outcome that was resolved, so that it can be resolved again', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     const { error } = await outcomeOf(cluster.time, kv.put('a', '1', { timeoutMs: 100 }), 200)
@@ -302,7 +302,7 @@ describe('client: low-water mark', () => {
     const asked = cluster.arrivals.at(-1)!.request.resolve!
     assert.equal(Buffer.from(asked.id!.client!).toString('hex'), '01'.repeat(16))
     await outcomeOf(cluster.time, kv.put('b', '2'))
-    assert.equal(headerOf(cluster.arrivals.at(-1)!.request).lowWater, 3)
+    assert.equal(headerOf(cluster.arrivals.at(-1)!.request).lowWater, 1)
     await kv.close()
   })
 

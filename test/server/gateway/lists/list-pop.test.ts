@@ -178,14 +178,17 @@ describe('list pops and reads', () => {
   it('counts only the returned part of a list toward the response size limit', async () => {
     const key = 'long'
     await run(kv.put(key, Array<string>(100).fill('x'.repeat(10_000))))
-    const popAnd = async (read: Operation) => {
-      const then: Operation[] = [{ op: 'pop', key }, ...Array<Operation>(20).fill(read)]
+    const resultsOf = async (write: Operation, read: Operation) => {
+      const then: Operation[] = [write, ...Array<Operation>(20).fill(read)]
       return (await run(kv.transactOnce({ then }))).results
     }
-    assert.equal((await popAnd({ op: 'length', key }))?.length, 21)
-    assert.equal((await popAnd({ op: 'range', key, start: -2 }))?.length, 21)
-    assert.equal(await popAnd({ op: 'range', key }), undefined)
-    assert.equal(await run(kv.listLength(key)), 97)
+    const put: Operation = { op: 'put', key: 'other', value: 'v' }
+    assert.equal((await resultsOf(put, { op: 'length', key }))?.length, 21)
+    assert.equal((await resultsOf(put, { op: 'range', key, start: -2 }))?.length, 21)
+    assert.equal(await resultsOf(put, { op: 'range', key }), undefined)
+    // The results of a pop are the only copy of its elements, so they may exceed the limit.
+    assert.equal((await resultsOf({ op: 'pop', key }, { op: 'range', key }))?.length, 21)
+    assert.equal(await run(kv.listLength(key)), 99)
   })
 
   it('returns no list from an edit with omitValue', async () => {

@@ -123,7 +123,7 @@ describe('the point reads of a transaction', () => {
   })
 
   it('fail one by one if they share a request', async () => {
-    const names = ['{p}a', `{p}${'x'.repeat(20_000)}`]
+    const names = ['{p}a', `{p}${'x'.repeat(70_000)}`]
     const results = await run(
       kv.transact((tx) => Promise.allSettled(names.map((key) => tx.get(key)))),
     )
