@@ -50,6 +50,21 @@ describe('the clocks of a history', () => {
     assert.deepEqual([version!.value, version!.clock], [undefined, clockOf(context!)])
   })
 
+  it('count toward the size of a response', async () => {
+    const kv = await sdk.connect('online')
+    await run(kv.put('wide', ['tea']))
+    await fork(
+      'wide',
+      Array.from({ length: 8 }, (_, at) => String(at).padEnd(64, '-')),
+    )
+    // The values of two versions are just below the bound of a response.
+    for (let at = 0; at < 3; at++) await run(kv.put('wide', Buffer.alloc(2 ** 20 - 256)))
+    const key = Buffer.from('wide')
+    const { history } = await cluster.client(1).ask({ history: { key } })
+    assert.deepEqual([history!.rows!.length, history!.complete], [2, false])
+    assert.equal((await run(kv.history('wide'))).versions.length, 12)
+  })
+
   it('say how far they were pruned', async () => {
     const kv = await sdk.connect('online')
     await run(kv.put('crowded', ['tea']))

@@ -20,8 +20,8 @@ import { withContext } from '../shared/row-contexts.ts'
 
 const VERSIONS_DEFAULT = 20
 const VERSIONS_MAX = 100
-/** A response ends with the version that brings its values to this many bytes. */
-const VALUE_BYTES_MAX = 2 << 20
+/** A response ends with the version that brings its values and clocks to this many bytes. */
+const RESPONSE_BYTES_MAX = 2 << 20
 
 export function readHistory(
   context: GatewayContext,
@@ -53,7 +53,9 @@ export function readHistory(
     const clock = peekContext(row.context)?.clock
     rows.push({ ...encoded, clock: clock === undefined ? null : encodeClock(clock) })
     if (row.value !== undefined) bytes += valueBytes(row.value)
-    if (rows.length >= limit || bytes >= VALUE_BYTES_MAX) respond(false)
+    // The clock is sent twice: in the context, and decoded.
+    bytes += 2 * row.context.length
+    if (rows.length >= limit || bytes >= RESPONSE_BYTES_MAX) respond(false)
     else readAt(timestamp(row.timestamp - 1))
   }
   const done = (reply: ResultOf<'get'>): void => {
