@@ -1,6 +1,7 @@
 /** The vector clocks in `kvctl why` and `kvctl history`, on a simulated cluster. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
+import { parse } from 'yaml'
 import { RingKvError } from '../../src/base/errors.ts'
 import { KvctlCommand } from '../../src/cli/kvctl/common/command.ts'
 import { clockTable } from '../../src/cli/kvctl/keys/clock-text.ts'
@@ -130,6 +131,40 @@ describe('the clocks that kvctl shows', () => {
         ? Promise.reject(new RingKvError('SNAPSHOT_TOO_OLD', 'collected'))
         : kv.history(key, options)
     assert.equal(await run(baseFromHistory({ history } as never, conflict, false)), undefined)
+  })
+
+  it('are explained without the base if the history cannot be read', async () => {
+    await run(kv.put('unread', 'a'))
+    const commit = await edit('ada', 'unread', 'b', 'lww')
+    await run(kv.put('unread', 'c'))
+    await commit()
+    const history = sinon.stub(kv, 'history')
+    try {
+      for (const code of ['ANSWER_TOO_LARGE', 'OVERLOADED'] as const) {
+        history.rejects(new RingKvError(code, 'refused'))
+        assert.match(await kvctl('why unread'), /\(unknown\)[^]*Theirs won/)
+      }
+    } finally {
+      history.restore()
+    }
+  })
+
+  it('keep any name of an actor in every format', async () => {
+    const names = ['__proto__', 'constructor', '\x1b[2J\u009b\u202e\n']
+    await run(kv.put('names', ['tea']))
+    const commits = []
+    for (const name of names) commits.push(await edit(name, 'names', ['tea', `${commits.length}`]))
+    for (const commit of commits) await commit()
+    for (const format of ['table', 'json', 'yaml'] as const) {
+      const [history, why] = [
+        await kvctl('history names', format),
+        await kvctl('why names', format),
+      ]
+      assert.doesNotMatch(history + why, /[\x1b\u009b\u202e]/, format)
+      if (format === 'table') continue
+      for (const { clock } of [parse(history)[0], parse(why).conflicts[0].merged])
+        for (const name of names) assert.ok(Object.hasOwn(clock, name), `${format}: ${name}`)
+    }
   })
 
   it('name no base for a writer that had read no version', async () => {

@@ -1,5 +1,5 @@
 /** What a side of a logged conflict had seen: single writes, and its base version. */
-import { ignoring } from '../../../base/errors.ts'
+import { ignoring, RingKvError } from '../../../base/errors.ts'
 import type {
   ConflictSide,
   KeyVersion,
@@ -29,7 +29,7 @@ export function hasSeen(side: ConflictSide, { actor, counter }: Dot): boolean | 
 
 /**
  * Finds the base of a conflict under `lww`, which is decided without one and so logs none.
- * Undefined if the history no longer has it.
+ * Undefined if the history no longer has it or cannot be read: the log alone explains the conflict.
  * @param isWhole do not truncate the value as the log does
  */
 export async function baseFromHistory(
@@ -42,7 +42,9 @@ export async function baseFromHistory(
     return undefined
   const versionAt = async (at: number): Promise<KeyVersion | undefined> =>
     (await kv.history(keyBytes, { at, limit: 1 }).catch(ignoring('SNAPSHOT_TOO_OLD')))?.versions[0]
-  const found = await newestSeen(versionAt, mine, theirs.timestamp)
+  const found = await newestSeen(versionAt, mine, theirs.timestamp).catch((error: unknown) => {
+    if (!(error instanceof RingKvError)) throw error
+  })
   if (found?.clock === undefined) return undefined
   const { timestamp, author, expiry, clock } = found
   // An offline edit has added the newest entry. The others are those of its context.
