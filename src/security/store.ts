@@ -8,7 +8,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { invalid, RingKvError } from '../base/errors.ts'
 import { replaceFile } from '../base/replace-file.ts'
-import { FILE_NAME_WANTED, isSecretInPlaceOfPath } from '../base/secret-text.ts'
+import { FILE_NAME_WANTED, isSecretInPlaceOfPath, withoutSecrets } from '../base/secret-text.ts'
 import { createAuthority, subjectOf, type Pair, type Subject } from './authority.ts'
 import { isIssuedBy } from './chain.ts'
 import { AUTHORITY_FILE, fileOf, keyFileOf } from './file-names.ts'
@@ -141,10 +141,8 @@ export class CertificateStore {
     const known = this.list().filter(({ kind }) => kind !== 'CA')
     const unknown = files.find((file) => !known.some((each) => each.file === file))
     if (unknown !== undefined) {
-      throw new RingKvError(
-        'NOT_FOUND',
-        `certificate ${unknown} not found in ${this.options.directory}; see kvctl cert list`,
-      )
+      const message = `certificate ${unknown} not found in ${this.options.directory}; see kvctl cert list`
+      throw new RingKvError('NOT_FOUND', withoutSecrets(message, [unknown]))
     }
     const renewed: StoredCertificate[] = []
     for (const { file } of known) {

@@ -6,9 +6,11 @@ import { join } from 'node:path'
 import { rootCertificates } from 'node:tls'
 import { inspect } from 'node:util'
 import { findS3Settings } from '../../src/backup/store/s3-settings.ts'
+import { buildProgram as kvbenchProgram } from '../../src/cli/kvbench/program.ts'
 import { kvctlHints } from '../../src/cli/kvctl/common/hints.ts'
 import { describeError } from '../../src/cli/kvctl/output/describe-error.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
+import { buildProgram as kvdProgram } from '../../src/cli/kvd/program.ts'
 import { RingKv } from '../../src/client/index.ts'
 import { resolveConfig, settingsOfFile, settingsOfFlags } from '../../src/config/load.ts'
 import { backupSchema } from '../../src/deploy/topology/backup-schema.ts'
@@ -27,6 +29,7 @@ const SECRETS = {
   'PEM in base64': Buffer.from(PEM).toString('base64'),
   'DER in base64': DER.toString('base64'),
   'a JSON Web Key': JSON.stringify(privateKey.export({ format: 'jwk' })),
+  'a long text of no known form': `key:${HEX.repeat(4)}`,
   'a backup key': HEX,
   'a join token': encodeToken(newSecret()),
   'S3 credentials': `aws_secret_access_key = ${HEX}`,
@@ -103,6 +106,44 @@ describe('a secret in place of the name of its file', () => {
 
   it('is not repeated if it is binary', async () => {
     await assert.rejects(connect({ key: DER }), /the private key: expected the name of a file/)
+  })
+
+  it('is not repeated by the usage error of a program', async () => {
+    const terminal = { isTerminal: false, isColored: false, ask: () => Promise.resolve(undefined) }
+    const kvctlProgram = () =>
+      buildProgram({ ...terminal, variables: {}, write: () => true }, '', ['put'])
+    const lines = [[PEM], ...Object.values(SECRETS).map((secret) => [`--tls-kye=${secret}`])]
+    for (const [build, words] of [
+      [kvctlProgram, ['put', 'k']],
+      [kvdProgram, []],
+      [kvbenchProgram, ['put']],
+    ] as const) {
+      for (const line of lines) {
+        const program = await build()
+        let said = ''
+        for (const command of [program, ...program.commands])
+          command.exitOverride().configureOutput({ writeErr: (text) => (said += text) })
+        await assert.rejects(program.parseAsync([...words, ...line], { from: 'user' }))
+        assert.match(said, /unknown option '(--tls-kye=)?\(redacted\)'/)
+        assertUnsaid(line[0]!, said)
+      }
+    }
+  })
+
+  it('is not repeated as the certificate to revoke or renew', async () => {
+    const files = ['--certs', directory, '--ca-key', join(directory, 'ca', 'ca.key')]
+    for (const verb of ['revoke', 'renew']) {
+      const given = kvctl(['cert', verb, ...files, SECRETS['PEM in base64']])
+      await assert.rejects(given, /\(redacted\) not found/)
+    }
+  })
+
+  it('is not seen in a path that only resembles one', () => {
+    const long = 'MAIN/production/europe/ringkv/secrets/backup/ca.key'
+    for (const path of [long, `/${long}`, `/MIG${long}`, `./${HEX}`, `/${HEX}`]) {
+      assert.equal(topology('keyFile')(path).keyFile, path)
+      assert.throws(() => readPrivate(path, 'the key'), /does not exist/)
+    }
   })
 
   it('is left out of the commands that kvctl suggests', () => {

@@ -6,6 +6,7 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import { certificateIdOf, parseSerial } from '../../../security/certificate-id.ts'
 import { certificatePathsOf, withCertificatePaths, type StoreFlags } from './certificate-paths.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
+import { withoutSecrets } from '../../../base/secret-text.ts'
 import { REVOKED_CERTIFICATES } from '../layouts/revoked.ts'
 import { addView } from '../output/view.ts'
 
@@ -88,7 +89,7 @@ async function certificatesOfFile(file: string, directory: string): Promise<Revo
   if (path === undefined) {
     throw new CliError(
       EXIT_NOT_FOUND,
-      `${file} not found in the current directory or in ${directory}`,
+      withoutSecrets(`${file} not found in the current directory or in ${directory}`, [file]),
     )
   }
   // Imported lazily, because help and completion also load this file.
