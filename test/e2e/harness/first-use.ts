@@ -169,7 +169,7 @@ export function firstUse(findNode: () => string): void {
     const puts = Array.from({ length: 20 }, (_, at) => JSON.stringify({ key: 'often', value: at }))
     assert.equal((await run(['load'], puts.join('\n'))).code, 0)
     const table = await kvctl('history', 'often', '--limit', '3')
-    const shown = [...table.matchAll(/(\S+Z) .* (\d+) +│$/gm)]
+    const shown = [...table.matchAll(/(\S+Z) .* (\d+) +│ store [^│]+│$/gm)]
     assert.equal(shown.length, 3)
     for (const [, time, value] of shown) {
       assert.equal(await kvctl('get', 'often', '--at', time!), `${value!}\n`)
