@@ -227,8 +227,8 @@ export const CONFLICTS: MutantGroup = {
       name: 'unsaved-date-sent',
       rule: 'an offline edit is sent with the date that the application has saved',
       where: 'src/client/api/offline/offline-session.ts',
-      find: 'state: markSent(state) }))',
-      put: 'state: markSent(withClampedDates(state, kv.core.dispatcher.clusterClock.now())) }))',
+      find: '.filter(([, { edit }]) => edit !== undefined))',
+      put: '.filter(([, { edit }]) => edit !== undefined).map(([id, state]) => [id, withClampedDates(state, kv.core.dispatcher.clusterClock.now())]))',
       caughtBy: { tests: [OFFLINE] },
     },
     {

@@ -246,7 +246,14 @@ export const READS_GROUP: MutantGroup = {
       find: '(read.currentAt ?? 0) > machine.readBound',
       put: 'machine.readBound < 0',
       caughtBy: {
-        sim: { faults: ['isolate'], nodes: 3, shards: 1, workloads: ['current'] },
+        sim: {
+          faults: ['isolate'],
+          nodes: 3,
+          shards: 1,
+          workloads: ['current'],
+          seeds: 500,
+          rare: true,
+        },
         tests: [QUERIES],
       },
     },
