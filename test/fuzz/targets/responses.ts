@@ -1,5 +1,6 @@
 /** Fuzz targets for the responses that nodes send to clients, and for index definitions. */
 import { decodePartitionRule } from '../../../src/client/dispatch/routes.ts'
+import { decodeClock } from '../../../src/client/wire/clocks.ts'
 import { decodeConflict, decodeLogged } from '../../../src/client/wire/conflicts.ts'
 import {
   decodeKeyedRow,
@@ -23,6 +24,7 @@ export const RESPONSE_TARGETS: readonly Target[] = [
   message('PartitionRule', wire.PartitionRule, [decodePartitionRule], decodePartitionRule),
   message('Conflict', wire.Conflict, [decodeConflict], decodeConflict),
   message('LoggedConflict', wire.LoggedConflict, [decodeLogged], decodeLogged),
+  message('VectorClock', wire.VectorClock, [decodeClock], decodeClock),
   message('Row', wire.Row, [decodeRow, decodeKeyedRow, decodeValue], (row) => [
     decodeRow(row),
     decodeKeyedRow(row),
