@@ -6,7 +6,8 @@
  *   limit, so the model's capacity is the inverse of its CPU time for one operation.
  * - `throttled`: the same nodes then get a tenth of a core each, and their rate of random transfers
  *   is measured, with the factors by which it differs from that model. Sizes that do not fit the
- *   machine are left out. It requires root and the `cpu` controller of cgroups v1 or v2.
+ *   machine are left out. With the default shards, it is measured again with fewer callers, and
+ *   with half the share. It requires root and the `cpu` controller of cgroups v1 or v2.
  * - `simulated`: the steps and packets of the busiest node on simulated time, where each node has a
  *   core and no timer is stretched. These counts repeat exactly.
  */
@@ -18,7 +19,7 @@ import { shown } from '../lib/report.ts'
 import { checkTargets, failed, type Target } from '../lib/targets.ts'
 import { Pages } from '../publish/pages.ts'
 import { conditions, shardsText } from '../publish/settings.ts'
-import { measureProcesses, SHARE, type Measured } from './scale-model/processes.ts'
+import { measureProcesses, SHARE, VARIANTS, type Measured } from './scale-model/processes.ts'
 import {
   chartOf,
   costsOf,
@@ -27,6 +28,7 @@ import {
   samplesTable,
   simulatedTable,
   throttledTable,
+  variantsTable,
   type Cost,
 } from './scale-model/report.ts'
 import type { Counts } from './scale-model/simulation.ts'
@@ -40,7 +42,7 @@ const PARTS = ['cpu', 'throttled', 'simulated']
 const { parts, publish, ...flags } = parseFlags('scale-model', {
   parts: [PARTS, 'the methods; throttled includes cpu'],
   nodes: [[3, 6, 12, 24], 'sizes with a shard for each node'],
-  defaultNodes: [[6, 12], 'sizes with the default shards, besides three nodes'],
+  defaultNodes: [[4, 6, 12], 'sizes with the default shards, besides three nodes'],
   larger: [[49, 193], 'further simulated sizes with a shard for each node'],
   callers: [64, 'operations in flight for each node'],
   warmUp: [12, 'CPU seconds that the average node works before the samples'],
@@ -54,7 +56,10 @@ if (!sizes.every((size) => Number.isInteger(size) && size >= BASE.nodes))
   refuse(`a cluster must have a whole number of nodes, and at least ${BASE.nodes}`)
 if (!Number.isInteger(flags.callers)) refuse('--callers must be a whole number')
 // The kernel's least quota is a millisecond in each period.
-if (flags.periodMs * SHARE < 1) refuse(`--period-ms must be at least ${1 / SHARE}`)
+const leastPeriodMs = 1 / Math.min(...VARIANTS.map(({ share }) => share))
+if (flags.periodMs < leastPeriodMs) refuse(`--period-ms must be at least ${leastPeriodMs}`)
+if (publish && parts.includes('cpu') && !parts.includes('throttled'))
+  refuse('cpu can be published only with throttled, which shares its section')
 if (parts.includes('throttled') && nodeShare(BASE.nodes) < SHARE)
   refuse('too few cores to throttle')
 
@@ -99,7 +104,9 @@ async function runProcesses(): Promise<void> {
   const mayThrottle = parts.includes('throttled')
   for (const layout of layoutsOf(flags.nodes)) {
     const isThrottled = mayThrottle && nodeShare(layout.nodes) >= SHARE
-    const measuring = measureProcesses(layout, flags, isThrottled)
+    const variants = layout.shards === 'default' ? VARIANTS : []
+    const throttles = isThrottled ? [{ share: SHARE, callers: flags.callers }, ...variants] : []
+    const measuring = measureProcesses(layout, flags, throttles)
     const result = await (results.length === 0 ? measuring : measuring.catch(failed))
     if (result === undefined) continue
     results.push(result)
@@ -111,14 +118,14 @@ async function runProcesses(): Promise<void> {
   const about = conditions(
     load,
     `${flags.warmUp} CPU seconds of warm-up for each node`,
-    `${flags.seconds} s`,
+    `${flags.seconds} s, or ${2 * flags.seconds} s throttled in periods of ${flags.periodMs} ms`,
   )
-  const tables = [modelTable(costs), ...(mayThrottle ? [throttledTable(results)] : [])]
+  const tables = [modelTable, ...(mayThrottle ? [throttledTable, variantsTable] : [])].map(
+    (tableOf) => tableOf(results),
+  )
   if (pages === undefined) console.log([about, ...tables].join('\n\n'))
-  else {
-    const chart = chartOf("Capacity by the busiest event loop's CPU time (a model)", costs)
-    await pages.write('scale-model', about, ...tables, pages.plot('scale-model', chart))
-  }
+  else
+    await pages.write('scale-model', about, ...tables, pages.plot('scale-model', chartOf(results)))
 }
 
 async function simulate(layout: Layout): Promise<Result<Counts>> {
@@ -148,27 +155,15 @@ async function runSimulations(): Promise<void> {
     const counts = Object.values(result.figures)
     const shares = counts.map(({ busy, meanBusy }) => `${shown(busy)} (mean ${shown(meanBusy)})`)
     console.log(`${name}: the busiest node works ${shares.join(', ')} of the time`)
-    if (pages !== undefined && results.length > 1) await publishSimulated(pages, results)
     const least = Math.min(...counts.map(({ busy }) => busy))
     aims.push([`simulated: ${name}, saturation of the busiest`, least, '≥', 0.85])
   }
   const costs = costsOf(results, ({ micros }) => micros)
   requirements.push(...risesOf('simulated', costs))
   aims.push(...transferAimsOf('simulated', costs))
-  if (pages === undefined) console.log(`\n${simulatedTable(results)}`)
-}
-
-/** Called after each cluster, so that a run that is cut short keeps its results. */
-async function publishSimulated(into: Pages, results: readonly Result<Counts>[]): Promise<void> {
-  const costs = costsOf(results, ({ micros }) => micros)
-  const chart = chartOf("Capacity by the busiest node's steps and packets (simulated)", costs)
-  const plot = into.plot('scale-simulated', chart)
-  await into.write(
-    'scale-simulated',
-    conditions(load, 'simulated time'),
-    simulatedTable(results),
-    plot,
-  )
+  const paragraphs = [conditions(load, 'simulated time'), simulatedTable(results)]
+  if (pages === undefined) console.log(`\n${paragraphs.join('\n\n')}`)
+  else await pages.write('scale-simulated', ...paragraphs)
 }
 
 if (parts.includes('cpu') || parts.includes('throttled')) await runProcesses()

@@ -23,15 +23,29 @@ import {
   type Workload,
 } from './workloads.ts'
 
-/** The cores of a throttled node. With less, transfers run into timeouts that cannot be scaled. */
+/** The cores of a throttled node. */
 export const SHARE = 0.1
+/** These show how far a throttled rate depends on the callers, and on the speed of a core. */
+export const VARIANTS: readonly Throttle[] = [
+  { share: SHARE, callers: 24 },
+  { share: SHARE / 2, callers: 24 },
+]
 /** Nodes that share the machine are as slow as throttled ones, so all have the slower timers. */
 const NODE_FLAGS = [...slowerTimers(SHARE), '--slow-request', '0ms']
 const FILL = { inFlight: 16, rows: 500 }
 /** A sample begins once each caller has started this many operations, on average. */
 const UNCOUNTED_PER_CALLER = 3
+/** Longer than a leader is saturated before clients send its requests through its followers. */
+const THROTTLED_UNCOUNTED_SECONDS = 8
 const SPREAD_WITHIN_MS = 45_000
 const WITHIN_MS = 900_000
+
+export interface Throttle {
+  /** The cores of each node. */
+  readonly share: number
+  /** For each node. */
+  readonly callers: number
+}
 
 export interface Plan {
   /** For each node. */
@@ -60,14 +74,16 @@ export interface Sample {
 }
 
 export interface Measured extends Result<Sample> {
-  /** Of random transfers. */
-  readonly throttled: Sample | undefined
+  /** The number of nodes that lead a shard. */
+  readonly leaders: number
+  /** Of random transfers, one for each throttle. */
+  readonly throttled: readonly (Sample & Throttle)[]
 }
 
 export async function measureProcesses(
   layout: Layout,
   plan: Plan,
-  isThrottled: boolean,
+  throttles: readonly Throttle[],
 ): Promise<Measured> {
   const cluster = await startCluster({
     ...layout,
@@ -92,29 +108,37 @@ export async function measureProcesses(
     await mixed.finished()
 
     const figures = {} as Record<Workload, Sample>
+    const free = { uncounted: plan.seconds / 10, seconds: plan.seconds }
     for (const workload of WORKLOADS)
-      figures[workload] = await sample(cluster, operations[workload], inFlight, plan.seconds)
+      figures[workload] = await sample(cluster, operations[workload], inFlight, free)
     const { shards } = await cluster.node(1).admin.call('Status')
-    if (!isThrottled) return { layout, shards, figures, throttled: undefined }
-    const groups = pids.map((pid) => Cgroup.limitCpu(pid, SHARE, plan.periodMs))
-    // A throttled node pauses for up to a second to collect garbage, so its sample is longer.
-    const throttled = await sample(
-      cluster,
-      operations['random transfers'],
-      inFlight,
-      2 * plan.seconds,
-    ).finally(() => groups.forEach((group) => group.remove()))
-    return { layout, shards, figures, throttled }
+    const leaders = await leadingNodes(cluster)
+    const transfer = operations['random transfers']
+    const throttled: (Sample & Throttle)[] = []
+    for (const { share, callers } of throttles) {
+      const groups = pids.map((pid) => Cgroup.limitCpu(pid, share, plan.periodMs))
+      // A throttled node pauses for up to a second to collect garbage, so its sample is longer.
+      const periods = { uncounted: THROTTLED_UNCOUNTED_SECONDS, seconds: 2 * plan.seconds }
+      const result = await sample(cluster, transfer, callers * layout.nodes, periods).finally(() =>
+        groups.forEach((group) => group.remove()),
+      )
+      throttled.push({ ...result, share, callers })
+    }
+    return { layout, shards, leaders, figures, throttled }
   } finally {
     await cluster.destroy()
   }
+}
+
+async function leadingNodes(cluster: Cluster): Promise<number> {
+  return (await cluster.node(1).admin.list('nodes')).filter(({ leaders }) => leaders).length
 }
 
 /** Balancing tolerates a node without a leader. The samples then show what that costs. */
 async function spreadLeaders(cluster: Cluster): Promise<void> {
   await kvctl(cluster, 'config set spreadLeaders=1')
   const isSpread = async (): Promise<boolean> =>
-    (await cluster.node(1).admin.list('nodes')).every(({ leaders }) => leaders)
+    (await leadingNodes(cluster)) === cluster.nodes.length
   await eventually('every node leads a shard', isSpread, SPREAD_WITHIN_MS, 500).catch(() => {
     console.error(`warning: some of the ${cluster.nodes.length} nodes lead no shard`)
   })
@@ -133,7 +157,7 @@ async function sample(
   cluster: Cluster,
   operation: () => Promise<unknown>,
   inFlight: number,
-  seconds: number,
+  { uncounted, seconds }: { readonly uncounted: number; readonly seconds: number },
 ): Promise<Sample> {
   const pids = pidsOf(cluster)
   const entriesSoFar = (): Promise<number> => totalOf(cluster, 'ringkv_log_batch_entries_sum')
@@ -152,7 +176,7 @@ async function sample(
   const busiestLoop = (from: Reading, to: Reading): number => Math.max(...micros('loops', from, to))
   try {
     const isSteady = (): boolean => load.started >= UNCOUNTED_PER_CALLER * inFlight
-    await pause(seconds * 100)
+    await pause(uncounted * 1000)
     await eventually('the load is steady', isSteady, TIMEOUT_MS, 100)
     load.take()
     const first = read()

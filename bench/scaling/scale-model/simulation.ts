@@ -27,6 +27,12 @@ const PERIODS_MS: Readonly<Record<Workload, readonly [warmUp: number, counted: n
   'random transfers': [150, 200],
   'transfers in one tag': [60, 100],
 }
+/**
+ * The callers of few shards share log entries and so finish together. The count of a short period
+ * would depend on where it ends, so a smaller cluster has periods that are up to `factorMax` times
+ * as long. They still end before the first delayed engine write.
+ */
+const LONGER = { belowNodes: 60, factorMax: 5 }
 /** One way, as within a data center. With more, the callers would not saturate the nodes. */
 const HOP_MS = [0.2, 0.3, 0.4]
 /** Longer than the delay of engine writes, so that none falls into the next sample. */
@@ -46,7 +52,8 @@ rig.network.latencyMs = () => HOP_MS[random.integer(0, HOP_MS.length - 1)]!
 const workSoFar = addCores(rig)
 
 async function count(workload: Workload): Promise<Counts> {
-  const [warmUpMs, countedMs] = PERIODS_MS[workload]
+  const factor = Math.min(Math.floor(LONGER.belowNodes / layout.nodes), LONGER.factorMax) || 1
+  const [warmUpMs, countedMs] = [PERIODS_MS[workload][0] * factor, PERIODS_MS[workload][1] * factor]
   await rig.time.pass(QUIET_MS)
   let [done, isRunning] = [0, true]
   const caller = async (): Promise<void> => {
