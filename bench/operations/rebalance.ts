@@ -1,7 +1,8 @@
 /**
  * Measures a rebalance as an operator would, with kvbench and kvctl: a fourth node joins three that
  * serve a part of their peak rate of gets and puts. It requires that no request fails, and that the
- * plan's estimate holds.
+ * rebalance takes at most twice the plan's estimate. That it takes at least half is only an aim,
+ * because the estimate assumes a fixed speed of a core.
  *
  * Each node is limited to a share of a core, so that the fourth adds capacity as a machine would.
  * That requires root and the `cpu` controller of cgroups v1 or v2.
@@ -113,14 +114,14 @@ try {
   const p99 = (name: string): number =>
     summary.periods?.find(({ period }) => period === name)?.latencyMs['p99'] ?? NaN
   const ended = summary.events?.filter(({ kind, end }) => kind === 'rebalance' && end) ?? []
-  const miss = Math.max(taken / estimated, estimated / taken)
   checkTargets({
     requirements: [
       ['failed requests', Object.values(summary.errors).reduce((a, b) => a + b, 0), '≤', 0],
       ['rebalances that ended within the run', ended.length, '≥', 1],
-      ['the factor by which the estimate missed', miss, '≤', 2],
+      ['duration / estimate', taken / estimated, '≤', 2],
     ],
     aims: [
+      ['estimate / duration', estimated / taken, '≤', 2],
       ['p99 during / before', p99('during') / p99('before'), '≤', 2],
       ['p99 after / before', p99('after') / p99('before'), '≤', 1],
       ['peak rate after / before', (await peakRate()) / peakBefore, '≥', 1],
