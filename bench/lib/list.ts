@@ -48,7 +48,7 @@ export const FOLDERS = {
       placement: [1, 'cost and quality of planning for 1,000 nodes and 100,000 shards'],
       scale: [20, 'packets and outages of 1,000 real nodes that fail, return and grow, simulated'],
       'scale-model': [
-        15,
+        35,
         'puts and transfers on 3 to 193 nodes: by CPU time, throttled, and simulated',
       ],
     },
@@ -109,7 +109,7 @@ export const FOLDERS = {
   publish: {
     question: 'Which figures does the manual give?',
     benchmarks: {
-      publish: [35, 'the tables and plots of the performance page and the README'],
+      publish: [30, 'the tables and plots of the performance page and the README'],
     },
   },
 } as const satisfies Record<string, Folder>
