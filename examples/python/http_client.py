@@ -77,6 +77,13 @@ class RingKv(ringkv.RingKv):
         is_text = not isinstance(key, (str, bytes, bytearray, memoryview, type(None)))
         return ringkv.values.key_bytes(str(key) if is_text else key)
 
+    # These two calls take None for its text too. A transaction never did.
+    def get(self, key: Key | None) -> tuple[Any, str]:
+        return super().get("None" if key is None else key)
+
+    def merge(self, key: Key | None, *arguments: Any, **options: Any) -> Json:
+        return super().merge("None" if key is None else key, *arguments, **options)
+
 
 def main(urls: list[str]) -> None:
     kv = RingKv(urls)

@@ -61,7 +61,13 @@ class EarlierReleases(unittest.TestCase):
             self.assertEqual(kv.get(str(key))[0], {"a": 1})
             kv.transact(put(key, 2))
             self.assertEqual(kv.get(str(key))[0], 2)
-        self.assertRaises(TypeError, kv.get, None)
+
+    def test_none_is_still_the_key_of_its_text_except_in_a_transaction(self):
+        kv = http_client.RingKv(URLS, tls=ADMIN, timeout=120)
+        kv.merge(key=None, context=kv.get(key=None)[1], document={"a": 1})
+        self.assertEqual([kv.get(None)[0], kv.get("None")[0]], [{"a": 1}] * 2)
+        self.assertRaises(TypeError, kv.transact, put(None, 2))
+        self.assertRaises(TypeError, ringkv.RingKv(URLS, tls=ADMIN).get, None)
 
     def test_a_program_keeps_its_own_module_ringkv(self):
         installed = os.environ["PYTHONPATH"].split(os.pathsep)[0]
