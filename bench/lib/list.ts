@@ -48,7 +48,7 @@ export const FOLDERS = {
       placement: [1, 'cost and quality of planning for 1,000 nodes and 100,000 shards'],
       scale: [20, 'packets and outages of 1,000 real nodes that fail, return and grow, simulated'],
       'scale-model': [
-        35,
+        30,
         'puts and transfers on 3 to 193 nodes: by CPU time, throttled, and simulated',
       ],
     },
