@@ -9,15 +9,7 @@ const SPREAD_LITERAL = {
 
 export default tseslint.config(
   {
-    ignores: [
-      'dist',
-      '.compiled',
-      'data',
-      'coverage',
-      'src/gen',
-      'node_modules',
-      'test/surface/programs',
-    ],
+    ignores: ['dist', '.compiled', 'data', 'coverage', 'src/gen', 'node_modules'],
   },
   {
     files: ['**/*.ts', '**/*.tsx'],

@@ -1,8 +1,7 @@
 /**
  * `node scripts/older-build.mjs DIRECTORY [COMMIT]`: builds an earlier RingKV from the git history,
  * as `cli/kvd.js`, `cli/kvctl.js` and `client/index.js` under `dist/older/`. The default commit is
- * the last one with an older cluster version than this checkout. Exits with 3 if the history does
- * not contain the commit.
+ * that of the previous release. Exits with 3 if the history does not contain the commit.
  *
  * With `--package`, it creates that commit's host package in DIRECTORY instead, without Node.js.
  */
@@ -12,9 +11,10 @@ import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { build } from 'esbuild'
 
+/** The commit of release 0.15.0. */
+const PREVIOUS_RELEASE = 'b6a426b5'
 const NO_HISTORY = 3
 const ROOT = resolve(import.meta.dirname, '..')
-const VERSIONS = 'src/base/release.ts'
 const { values, positionals } = parseArgs({
   options: { package: { type: 'boolean' } },
   allowPositionals: true,
@@ -34,14 +34,6 @@ function git(...args) {
   process.exit(NO_HISTORY)
 }
 
-function beforeNewestVersion() {
-  // Each cluster version is defined on a line that names its software release. The line may have
-  // arrived with a merge, whose changes git searches only with --first-parent.
-  const search = ['-1', '--first-parent', '--no-patch', "-Gsoftware: '"]
-  const raised = git('log', ...search, '--format=%H', '--', VERSIONS)
-  return `${raised.toString().trim()}^`
-}
-
 /** Runs the commit's own build and package scripts, with the dependencies of this checkout. */
 function createPackage() {
   symlinkSync(join(ROOT, 'node_modules'), join(sources, 'node_modules'))
@@ -59,8 +51,8 @@ function createPackage() {
   return run('--import', 'tsx', 'scripts/package.ts', '--no-node', '--out', resolve(directory))
 }
 
-const revision = commit ?? beforeNewestVersion()
-const older = git('rev-parse', '--verify', revision).toString().trim()
+const revision = commit ?? PREVIOUS_RELEASE
+const older = git('rev-parse', '--verify', `${revision}^{commit}`).toString().trim()
 const sources = join(directory, 'sources')
 mkdirSync(sources, { recursive: true })
 if (values.package) {

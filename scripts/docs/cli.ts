@@ -2,7 +2,7 @@
 import type { EventEmitter } from 'node:events'
 import type { Command, Option } from 'commander'
 import { SETTINGS } from '../../src/config/names.ts'
-import { programs } from '../surface/programs.ts'
+import { programs } from './programs.ts'
 import { EXIT_CODE_TABLES } from './exit-codes.ts'
 import {
   code,

@@ -6,7 +6,7 @@
 import { dirname, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import ts from 'typescript'
-import { resolved } from '../surface/source-program.ts'
+import { resolved } from './symbols.ts'
 
 const ROOT = fileURLToPath(new URL('./documented-types.ts', import.meta.url))
 const OPTIONS: ts.CompilerOptions = {

@@ -1,6 +1,6 @@
 /** The metrics reference, from the Prometheus exposition of a node. */
 import { DEFINITIONS } from '../../src/metrics/definitions.ts'
-import { metricsExposition } from '../surface/programs.ts'
+import { metricsExposition } from './programs.ts'
 import { code, sentence, table, type PageBuilder } from './markdown.ts'
 
 const LABELS: Readonly<Record<string, string>> = {

@@ -3,7 +3,7 @@
  * Signatures are printed as they are written in the source.
  */
 import ts from 'typescript'
-import { isOwn, isPublic, resolved } from '../surface/source-program.ts'
+import { isOwn, isPublic, resolved } from './symbols.ts'
 import type { Declarations } from './declarations.ts'
 import { code, codeBlock, link, sentence, table, type PageBuilder } from './markdown.ts'
 

@@ -1,39 +1,52 @@
-/** Checks that the generated reference pages cover the public surface recorded in test/surface/. */
+/** Checks that the generated reference pages cover what the programs and the SDK define. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import type { Command } from 'commander'
+import { metricsExposition, programs } from '../../scripts/docs/programs.ts'
+import { SETTINGS } from '../../src/config/names.ts'
+import { DEFAULT_SETTINGS } from '../../src/placement/state/settings.ts'
 
-const RECEIVERS: Readonly<Record<string, string>> = {
-  RingKv: 'RingKv',
-  Client: 'kv',
-  Transaction: 'tx',
-  OfflineSession: '(session|OfflineSession)',
-  Admin: 'admin',
+/** Asserts that the page matches each of the patterns. */
+function assertCovered(page: string, patterns: string[]): void {
+  const text = readFileSync(`docs/reference/${page}.md`, 'utf8')
+  assert.ok(patterns.length > 0)
+  assert.deepEqual(
+    patterns.filter((pattern) => !new RegExp(pattern, 'm').test(text)),
+    [],
+  )
 }
 
-/** Asserts that for each surface entry that matches `entry`, the page matches `expected`. */
-function assertCovered(
-  surface: string,
-  entry: RegExp,
-  page: string,
-  expected: (groups: string[]) => string,
-): void {
-  const text = readFileSync(`docs/reference/${page}.md`, 'utf8')
-  const entries = [...readFileSync(`test/surface/${surface}.txt`, 'utf8').matchAll(entry)]
-  assert.ok(entries.length > 0, `no entry of ${surface}.txt matches ${String(entry)}`)
-  const missing = entries
-    .filter(([, ...groups]) => !new RegExp(expected(groups), 'm').test(text))
-    .map(([line]) => line)
-  assert.deepEqual(missing, [])
+function commandsOf(command: Command, parent = ''): string[] {
+  const path = parent + command.name()
+  return [path, ...command.commands.flatMap((child) => commandsOf(child, `${path} `))]
 }
 
 describe('reference pages', () => {
-  it('have a section for every SDK method', () => {
-    const method = new RegExp(`^(${Object.keys(RECEIVERS).join('|')})\\.(\\w+)[(<]`, 'gm')
-    assertCovered('sdk', method, 'sdk', ([type, name]) => `^#+ ${RECEIVERS[type!]!}\\.${name!}$`)
+  it('have a section for every SDK export', () => {
+    const index = readFileSync('src/client/index.ts', 'utf8')
+    const names = [...index.matchAll(/^export (?:type )?\{([^}]*)\}/gm)].flatMap(([, list]) =>
+      list!.match(/\w+(?=\s*(,|$))/g)!,
+    )
+    assertCovered(
+      'sdk',
+      names.map((name) => `^#+ ${name}$`),
+    )
   })
 
-  it('have a section for every SDK export', () => {
-    assertCovered('sdk', /^export (?:type )?(\w+)/gm, 'sdk', ([name]) => `^#+ ${name!}$`)
+  it('have a section for every method of the client, a transaction and a session', () => {
+    const classes = {
+      '(kv|OfflineSession)': 'client.ts',
+      tx: 'transactions/transaction.ts',
+      '(session|OfflineSession)': 'offline/offline-session.ts',
+    }
+    for (const [receiver, file] of Object.entries(classes)) {
+      const source = readFileSync(`src/client/api/${file}`, 'utf8')
+      const documented = /\/\*\*((?:(?!\*\/)[^])*)\*\/\n {2}(?:async |static )*(\w+)[(<]/g
+      const methods = [...source.matchAll(documented)]
+        .filter(([, comment, name]) => !comment!.includes('@internal') && name !== 'constructor')
+        .map(([, , name]) => `^#+ ${receiver}\\.${name!}$`)
+      assertCovered('sdk', methods)
+    }
   })
 
   it('show rest parameters, and the fields inherited from a generic type', () => {
@@ -49,18 +62,27 @@ describe('reference pages', () => {
     assert.doesNotMatch(text, /<_V\b|options: OnlyAny/)
   })
 
-  it('have a section for every command of the four programs', () => {
-    assertCovered('commands', /^([^:\n]+)$/gm, 'cli', ([command]) => `^#+ ${command!}$`)
+  it('have a section for every command of the four programs', async () => {
+    const commands = (await programs()).flatMap((program) => commandsOf(program))
+    assertCovered(
+      'cli',
+      commands.map((command) => `^#+ ${command}$`),
+    )
   })
 
-  it('have a row for every metric, with its type', () => {
-    assertCovered('metrics', /^(\w+) (\w+)$/gm, 'metrics', ([name, type]) => {
-      return `^\\| \`${name!}\` \\| ${type!} \\|`
-    })
+  it('have a row for every metric, with its type', async () => {
+    const types = [...(await metricsExposition()).matchAll(/^# TYPE (?!process_)(\w+) (\w+)$/gm)]
+    assertCovered(
+      'metrics',
+      types.map(([, name, type]) => `^\\| \`${name!}\` \\| ${type!} \\|`),
+    )
   })
 
   it('have a row for every node setting and cluster setting', () => {
-    const setting = /^(?:node|cluster) (\w+)$/gm
-    assertCovered('configuration', setting, 'configuration', ([key]) => `^\\| \`${key!}\` \\|`)
+    const keys = [...SETTINGS.map(({ key }) => key), ...Object.keys(DEFAULT_SETTINGS)]
+    assertCovered(
+      'configuration',
+      keys.map((key) => `^\\| \`${key}\` \\|`),
+    )
   })
 })

@@ -1,7 +1,4 @@
-/**
- * The types of the options of a handle's methods. Programs wrap and fake those methods, so the
- * programs in test/surface/programs/ pin each of these forms.
- */
+/** The types of the options of a handle's methods. */
 import type { PutOptions } from '../options/options.ts'
 import type { QueryFilter } from '../reads/query.ts'
 import type { Transaction } from '../transactions/transaction.ts'

@@ -1,13 +1,7 @@
-/** Loads the sources with the TypeScript compiler, and classifies their symbols. */
+/** Classifies the symbols that the TypeScript compiler finds in the sources. */
 import ts from 'typescript'
 
 const HIDDEN = ts.ModifierFlags.Private | ts.ModifierFlags.Protected
-
-export function sourceProgram(): ts.Program {
-  const read = ts.readConfigFile('tsconfig.build.json', (path) => ts.sys.readFile(path))
-  const { fileNames, options } = ts.parseJsonConfigFileContent(read.config, ts.sys, process.cwd())
-  return ts.createProgram(fileNames, options)
-}
 
 /** Whether the symbol is declared in RingKV rather than in a library. */
 export function isOwn(symbol: ts.Symbol | undefined): symbol is ts.Symbol {
