@@ -100,6 +100,9 @@ export const FEATURES = {
   actualRewrites: applied(14, 'counting a patched document once, and not deferring small commands'),
   lastMarks: applied(14, 'dropping the outcomes of clients that are idle or closed'),
   adoptedMoves: gated(14, 'plans that adopt running moves, and drains that start together'),
+  intendedMerges: applied(15, 'conflicts for puts of integers and for ambiguous edits of lists'),
+  pairedContexts: applied(15, 'contexts that vouch only for a value that their holder knows'),
+  offlineReceipts: applied(15, 'receipts of offline edits'),
 }
 
 export type Feature = keyof typeof FEATURES

@@ -64,6 +64,7 @@ export const RELEASE: Release = releaseOf([
   { software: '0.12.0', evaluation: 8, largeBytes: 65_536 },
   { software: '0.13.0', evaluation: 9, largeBytes: 65_536 },
   { software: '0.14.0', evaluation: 10, largeBytes: 65_536 },
+  { software: '0.16.0', evaluation: 11, largeBytes: 65_536 },
 ])
 
 /**

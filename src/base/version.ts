@@ -1,5 +1,5 @@
 /** The software version, which nodes report to each other and to clients. */
-export const VERSION = '0.15.0'
+export const VERSION = '0.16.0'
 
 /**
  * The peer protocol version. Increment it when older nodes can no longer share a cluster with this

@@ -15,7 +15,7 @@ from .errors import ConflictError, NoResponseError, RingKvError, RingKvWarning
 from .results import Conflict, ConflictLog, History, Row, Side
 from .values import Key, ValueType
 
-__version__ = "0.15.0"
+__version__ = "0.16.0"
 
 __all__ = [
     "Conflict",
