@@ -130,6 +130,35 @@ describe('changes of a shard', () => {
     }
   })
 
+  it('stay in order, and are resolved, while writes overflow the buffer during every page', async () => {
+    const from = await write('start', '0')
+    const { node } = cluster.leader(shard)
+    const written = [await write('count', '0')]
+    await cluster.waitFor(node.node.driver.pump.checkpoint())
+    node.engineLatencyMs = () => 20
+    node.node.pools.changes.limitTo(0)
+    let isWriting = true
+    const writer = async (): Promise<void> => {
+      while (isWriting) {
+        written.push(await cluster.client(1).put('count', `${written.length}`))
+        await new Promise<void>((resolve) => node.time.after(5, resolve))
+      }
+    }
+    const writing = writer()
+    const seen = new Set<number>()
+    let reply = { readAt: from, sent: 0 }
+    for (let pages = 0; pages < 6; pages++) {
+      const next = await changes(reply.readAt, reply.sent, 1 << 16)
+      for (const row of next.rows) seen.add(row.timestamp)
+      reply = next
+    }
+    isWriting = false
+    await cluster.waitFor(writing)
+    assert.deepEqual([...seen], written.slice(0, seen.size))
+    assert.ok(seen.size > 6, `${seen.size} versions`)
+    assert.equal(reply.readAt, [...seen].at(-1))
+  })
+
   it('are searched again after a lost response', async () => {
     const from = await write('start', '0')
     await write('a', '1')

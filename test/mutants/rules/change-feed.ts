@@ -98,10 +98,10 @@ export const CHANGE_FEED: MutantGroup = {
     },
     {
       name: 'restarted-search-keeps-keys',
-      rule: 'a search that restarts lists its keys again',
+      rule: 'a new search lists its keys again',
       where: 'src/server/store/replica/watch/search-memory.ts',
-      find: 'kept?.generation === watcher.searchGeneration',
-      put: 'kept !== undefined',
+      find: '    this.forget(watcher)\n',
+      put: '',
       caughtBy: { tests: ['test/server/store/replica/watch/search-memory.test.ts'] },
     },
     {

@@ -5,6 +5,9 @@
  * any fault, no acknowledged write may be missing, the new versions of a key must arrive in order,
  * and no new event may arrive at or below the resolved timestamp. Mirrors start from the current
  * rows meanwhile (mirror.ts).
+ *
+ * The values are far too small to fill a leader's buffers. So the memory for those is taken away
+ * from time to time, and writers send bursts, which arrive while a page of history is being read.
  */
 import assert from 'node:assert/strict'
 import type { SeededRandom } from '../../../src/base/random.ts'
@@ -23,6 +26,10 @@ const WATCHERS = 5
 const TAG = '{watched}'
 const PAUSE_MS = 120
 const POLL_MS = 500
+/** Mean duration of a shortage of buffer memory, and of the time between two, in milliseconds. */
+const SHORTAGE_MS = 3_000
+const BURST_CHANCE = 0.15
+const BURST_WRITES = 4
 
 /** The events that one watcher received, over all its watches. */
 class Log {
@@ -106,7 +113,10 @@ export class Watch implements Workload {
       this.follow(random, log, kind).catch((error: unknown) => this.world.violation(error))
     }
     this.mirrors.start()
-    await Promise.all(workers.map((worker) => worker.loop(PAUSE_MS, () => this.write(worker))))
+    await Promise.all([
+      this.limitBuffers(this.world.random.fork()),
+      ...workers.map((worker) => worker.loop(PAUSE_MS, () => this.write(worker))),
+    ])
   }
 
   async verify(): Promise<void> {
@@ -123,6 +133,20 @@ export class Watch implements Workload {
     for (const [kind, log] of this.logs.entries()) {
       log.check(this.written, this.from, (key) => kind !== 4 || key.includes(TAG))
     }
+  }
+
+  /** Without a limit of its own, a pool holds one change, and the next one overflows a buffer. */
+  private async limitBuffers(random: SeededRandom): Promise<void> {
+    const { world } = this
+    const limitTo = (share: number): void => {
+      for (const { node } of world.cluster.running) node.pools.changes.limitTo(share)
+    }
+    for (let isShort = true; world.active;) {
+      if (random.float() < PAUSE_MS / SHORTAGE_MS) isShort = !isShort
+      limitTo(isShort ? 0 : 1)
+      await world.pause(PAUSE_MS)
+    }
+    limitTo(1)
   }
 
   /**
@@ -183,7 +207,8 @@ export class Watch implements Workload {
     const key = this.key(worker)
     const value = `${worker.process}.${worker.okCount}`
     const draw = random.float()
-    if (draw < 0.2) {
+    if (random.float() < BURST_CHANCE) await this.burst(worker, key, value)
+    else if (draw < 0.2) {
       const ended = await worker.ask(`delete ${key}`, timeoutMs, () =>
         worker.client.delete(key, { timeoutMs }),
       )
@@ -201,6 +226,20 @@ export class Watch implements Workload {
       )
       if (ended.type === 'ok') this.record(keys, ended.response.timestamp, value)
     }
+  }
+
+  /** Overlapping writes of one key, which its shard applies in consecutive entries. */
+  private async burst(worker: Worker, key: string, value: string): Promise<void> {
+    const timeoutMs = worker.timeoutMs()
+    const put = async (_: unknown, i: number): Promise<void> => {
+      await this.world.pause(i * worker.random.float())
+      const { timestamp } = await worker.client.put(key, `${value}.${i}`, { timeoutMs })
+      this.record([key], timestamp, `${value}.${i}`)
+    }
+    await worker.ask(`burst ${key} ${value}`, timeoutMs + BURST_WRITES, async () => {
+      const results = await Promise.allSettled(Array.from({ length: BURST_WRITES }, put))
+      for (const result of results) if (result.status === 'rejected') throw result.reason
+    })
   }
 
   private record(keys: readonly string[], timestamp: number, value: string | undefined): void {

@@ -2,13 +2,9 @@
 import type { Pool } from '../../../flow/memory/pool.ts'
 import { ListedKeys } from '../../../../shard/reads/listed-keys.ts'
 
-interface Searcher {
-  readonly searchGeneration: number
-}
-
 export class SearchMemory {
   private readonly pool: Pool
-  private readonly kept = new Map<Searcher, { listed: ListedKeys; generation: number }>()
+  private readonly kept = new Map<object, ListedKeys>()
 
   /** A search that does not fit in `pool` scans the heads instead. */
   constructor(pool: Pool) {
@@ -16,19 +12,19 @@ export class SearchMemory {
   }
 
   /** Removes and returns what the watcher's current search has listed so far. */
-  take(watcher: Searcher): ListedKeys {
+  take(watcher: object): ListedKeys {
     const kept = this.kept.get(watcher)
     this.forget(watcher)
-    return kept?.generation === watcher.searchGeneration ? kept.listed : new ListedKeys()
+    return kept ?? new ListedKeys()
   }
 
-  keep(watcher: Searcher, listed: ListedKeys): void {
+  keep(watcher: object, listed: ListedKeys): void {
     if (!this.pool.take(listed.bytes)) listed.abandon()
-    this.kept.set(watcher, { listed, generation: watcher.searchGeneration })
+    this.kept.set(watcher, listed)
   }
 
-  forget(watcher: Searcher): void {
-    this.pool.release(this.kept.get(watcher)?.listed.bytes ?? 0)
+  forget(watcher: object): void {
+    this.pool.release(this.kept.get(watcher)?.bytes ?? 0)
     this.kept.delete(watcher)
   }
 }

@@ -7,12 +7,14 @@
  * the search will find the others. While a page is being read, all versions are buffered until it
  * is known where the page ended.
  *
- * The buffer is bounded. On overflow it is dropped, and the watcher catches up from its resolved
- * timestamp: everything up to that timestamp was sent, and the rest is in history.
+ * The buffer is bounded. On overflow it is dropped, and nothing is buffered until a new search
+ * starts from the resolved timestamp: a later version must not overtake a dropped one. A running
+ * search first goes on to its end, and resolves what had been applied when it started. So a watcher
+ * advances even if its buffer overflows during every search.
  */
 import { type HeadPosition } from '../../../../shard/rows/keys.ts'
 import type { Pool } from '../../../flow/memory/pool.ts'
-import { timestamp, type Timestamp } from '../../../../base/ids.ts'
+import { timestamp, type Key, type Timestamp } from '../../../../base/ids.ts'
 import {
   bytesOfChange,
   isBefore,
@@ -24,6 +26,7 @@ import {
 import { ownVersion } from '../../../../versions/packed-version.ts'
 import type { Version } from '../../../../versions/version.ts'
 import type { ReadCall } from '../../../common/calls/calls.ts'
+import type { ChangesPage } from '../read/changes-page.ts'
 
 export class ShardWatcher {
   readonly id: string
@@ -42,8 +45,6 @@ export class ShardWatcher {
   progressMs: number | undefined
   /** A page of the catch-up search is being read. */
   reading = false
-  /** Incremented whenever the search restarts. */
-  searchGeneration = 0
   live: boolean
   /** The search has passed all keys before this position; undefined = none. */
   position: ChangesPosition | undefined
@@ -51,6 +52,10 @@ export class ShardWatcher {
   private readonly budget: Pool
   private buffer: Change[] = []
   private bytes = 0
+  /** Changes have been dropped since the last search started. */
+  private hasOverflowed = false
+  /** The shard's resolved timestamp when the last search started. */
+  private searchResolves = timestamp(0)
 
   constructor(
     id: string,
@@ -77,12 +82,11 @@ export class ShardWatcher {
     if (keyspace !== this.filter.keyspace || !isWatched(this.filter, token, key)) return false
     // This happens only if the client started the watch at a timestamp ahead of shard time.
     if (version.timestamp <= this.resolved) return false
-    const { live, reading, position } = this
-    const passed = position !== undefined && isBefore(token, key, position)
-    if (!live && !reading && !passed) return false
+    if (this.hasOverflowed) return false
+    if (!this.live && !this.reading && !this.hasPassed(token, key)) return false
     const change = { token, key, version: ownVersion(version) }
     const bytes = bytesOfChange(change)
-    if (this.bytes + bytes > this.bytesMax || !this.budget.take(bytes)) this.restartSearch()
+    if (this.bytes + bytes > this.bytesMax || !this.budget.take(bytes)) this.overflow()
     else {
       this.buffer.push(change)
       this.bytes += bytes
@@ -90,19 +94,23 @@ export class ShardWatcher {
     return true
   }
 
-  /**
-   * Records that the search has passed all keys before `next`, or is complete if `next` is
-   * undefined.
-   */
-  searched(next: ChangesPosition | undefined): void {
+  /** Call in the event-loop turn that takes the snapshot for a page of the search. */
+  startPage(shardResolved: Timestamp): void {
+    this.keepPassed()
+    if (this.position !== undefined) return
+    this.hasOverflowed = false
+    this.searchResolves = shardResolved
+  }
+
+  /** Moves the search past a page, and returns those of its changes that must be sent. */
+  endPage({ changes, next }: ChangesPage): readonly Change[] {
     this.position = next
-    this.live = next === undefined
-    if (next === undefined) return
-    const kept = this.buffer.filter(({ token, key }) => isBefore(token, key, next))
-    this.clear()
-    for (const change of kept) this.bytes += bytesOfChange(change)
-    this.buffer = kept
-    this.budget.force(this.bytes)
+    if (next !== undefined) this.keepPassed()
+    else if (!this.hasOverflowed) this.live = true
+    else if (this.searchResolves > this.resolved) this.resolved = this.searchResolves
+    if (!this.hasOverflowed) return changes
+    // The next search finds the newer ones again.
+    return changes.filter(({ version }) => version.timestamp <= this.searchResolves)
   }
 
   /**
@@ -140,10 +148,22 @@ export class ShardWatcher {
     this.bytes = 0
   }
 
-  private restartSearch(): void {
+  private overflow(): void {
     this.clear()
     this.live = false
-    this.position = undefined
-    this.searchGeneration++
+    this.hasOverflowed = true
+  }
+
+  private hasPassed(token: number, key: Key): boolean {
+    return this.position !== undefined && isBefore(token, key, this.position)
+  }
+
+  /** Drops the buffered changes that the search has yet to find. */
+  private keepPassed(): void {
+    const kept = this.buffer.filter(({ token, key }) => this.hasPassed(token, key))
+    this.clear()
+    for (const change of kept) this.bytes += bytesOfChange(change)
+    this.buffer = kept
+    this.budget.force(this.bytes)
   }
 }

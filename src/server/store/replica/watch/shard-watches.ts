@@ -312,22 +312,19 @@ export class ShardWatches {
         this.remove(watcher, tooOld(watcher.resolved, plan.gcPoint))
         return
       }
-      const { searchGeneration } = watcher
+      watcher.startPage(machine.resolved)
       const listed = watched.searchMemory.take(watcher)
       const snapshot = engine.snapshot()
-      const { changes, next } = await readChanges(plan, snapshot, maxBytes, listed).finally(() =>
+      const page = await readChanges(plan, snapshot, maxBytes, listed).finally(() =>
         snapshot.close(),
       )
       while (machine.isMidEntry && isWatching()) await applied()
       if (!isWatching()) return
-      // If the buffer overflowed in the meantime, the search has restarted and this page is
-      // discarded.
-      const isCurrent = watcher.searchGeneration === searchGeneration
-      if (isCurrent) watcher.searched(next)
-      if (isCurrent && next !== undefined) watched.searchMemory.keep(watcher, listed)
-      const found = isCurrent ? changes : []
+      const found = watcher.endPage(page)
+      const hasMore = page.next !== undefined
+      if (hasMore) watched.searchMemory.keep(watcher, listed)
       const isLate = monotonic.monotonicMs() >= untilMs
-      if (found.length === 0 && !watcher.live && !watcher.hasChanges && !isLate) continue
+      if (hasMore && found.length === 0 && !watcher.hasChanges && !isLate) continue
       watcher.reading = false
       this.respond(watcher, found, maxBytes)
       return

@@ -11,20 +11,18 @@ function listedKeys(): ListedKeys {
 }
 
 describe('the memory of catch-up searches', () => {
-  it('returns the listed keys of a search, but not after it has restarted', () => {
+  it('returns the listed keys of a search, but only once', () => {
     const memory = new SearchMemory(new Pool(2 ** 24))
-    const watcher = { searchGeneration: 0 }
+    const watcher = {}
     const listed = listedKeys()
     memory.keep(watcher, listed)
     assert.equal(memory.take(watcher), listed)
-    memory.keep(watcher, listed)
-    watcher.searchGeneration++
     assert.deepEqual(memory.take(watcher).inOrder(), [])
   })
 
   it('makes searches scan while it is full', () => {
     const memory = new SearchMemory(new Pool(2 ** 24))
-    const watchers = Array.from({ length: 20 }, () => ({ searchGeneration: 0 }))
+    const watchers = Array.from({ length: 20 }, () => ({}))
     for (const watcher of watchers) memory.keep(watcher, listedKeys())
     assert.equal(watchers.filter((watcher) => memory.take(watcher).isAbandoned).length, 4)
     memory.keep(watchers[0]!, listedKeys())

@@ -57,7 +57,7 @@ describe('a watcher of a shard', () => {
   it('buffers only changes to keys that the search has passed while it catches up', () => {
     const late = watcher(false)
     assert.equal(change(late, 'b', 200), false)
-    late.searched({ token: 7, key: keyOfText('m'), since: undefined })
+    late.endPage({ changes: [], next: { token: 7, key: keyOfText('m'), since: undefined } })
     for (const key of ['b', 'm', 'n']) change(late, key, 201)
     assert.deepEqual(keysOf(late), ['b'])
   })
@@ -66,10 +66,10 @@ describe('a watcher of a shard', () => {
     const late = watcher(false)
     late.reading = true
     for (const key of ['b', 'n']) change(late, key, 200)
-    late.searched({ token: 7, key: keyOfText('m'), since: undefined })
+    late.endPage({ changes: [], next: { token: 7, key: keyOfText('m'), since: undefined } })
     assert.deepEqual(keysOf(late), ['b'])
     for (const key of ['b', 'n']) change(late, key, 201)
-    late.searched(undefined)
+    late.endPage({ changes: [], next: undefined })
     assert.ok(late.live)
     assert.deepEqual(keysOf(late), ['b', 'n'])
     assert.equal(budget.usedBytes, 0)
@@ -80,10 +80,32 @@ describe('a watcher of a shard', () => {
     change(live, 'b', 200, 1_000)
     change(live, 'c', 201, 1_000)
     assert.equal(live.live, false)
-    assert.equal(live.searchGeneration, 1)
     assert.equal(live.hasChanges, false)
     assert.equal(live.resolved, FROM)
     assert.equal(budget.usedBytes, 0)
+  })
+
+  it('buffers nothing behind a dropped change, and resolves what its search has found', () => {
+    const late = watcher(false)
+    const found = [150, 200].map((at) => ({
+      token: 7,
+      key: keyOfText('b'),
+      version: { timestamp: timestamp(at) } as Version,
+    }))
+    late.reading = true
+    late.startPage(timestamp(199))
+    change(late, 'b', 201, 3_000)
+    change(late, 'b', 202)
+    const next = { token: 7, key: keyOfText('m'), since: undefined }
+    assert.deepEqual(late.endPage({ changes: found, next }), [found[0]])
+    late.startPage(timestamp(202))
+    change(late, 'b', 203)
+    late.endPage({ changes: [], next: undefined })
+    assert.deepEqual([keysOf(late), late.live, late.resolved], [[], false, 199])
+    late.startPage(timestamp(203))
+    change(late, 'b', 204)
+    late.endPage({ changes: [], next: undefined })
+    assert.deepEqual([keysOf(late), late.live], [['b'], true])
   })
 
   it('also drops its buffer when the node’s budget for all watchers is exhausted', () => {
