@@ -340,17 +340,14 @@ class SdkWriter {
 }
 
 /**
- * The signatures that a caller chooses from. Left out are the implementation, and overloads that
- * only keep older programs compiling: for options of the type `any`, without the value's type, or
- * with the narrower parameters of an earlier release.
+ * The signatures that a caller chooses from. Left out are the implementation, and the overloads
+ * without the value's type, which serve `ReturnType` and `Parameters`.
  */
 function overloadsOf({ declarations = [] }: ts.Symbol): ts.Declaration[] {
   const overloads = declarations.filter(
     (node) => ts.isFunctionLike(node) && !('body' in node && node.body !== undefined),
   )
-  const shown = overloads.filter(
-    (node) => !/OnlyAny<|<_V\b|the signature of release/.test(node.getFullText()),
-  )
+  const shown = overloads.filter((node) => !/<_V\b/.test(node.getFullText()))
   return shown.length > 0 ? shown : declarations.slice(0, 1)
 }
 

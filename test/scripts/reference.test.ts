@@ -59,7 +59,7 @@ describe('reference pages', () => {
     const text = readFileSync('docs/reference/sdk.md', 'utf8')
     for (const name of ['kv.watch', 'kv.count', 'collection.put', 'collection.get'])
       assert.equal(text.match(new RegExp(`^${name}[(<]`, 'gm'))?.length, 2, name)
-    assert.doesNotMatch(text, /<_V\b|options: OnlyAny/)
+    assert.doesNotMatch(text, /<_V\b/)
   })
 
   it('have a section for every command of the four programs', async () => {

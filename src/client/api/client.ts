@@ -84,6 +84,7 @@ import {
   type ReadOptions,
   type WriteOptions,
 } from './options/options.ts'
+import { checkObject, KnownKeys } from './options/known-keys.ts'
 import { OPTIONS } from './options/option-keys.ts'
 import { resolveOperation, type Resolution } from './writes/resolve.ts'
 import {
@@ -97,7 +98,7 @@ import {
   type QueryPage,
 } from './reads/query.ts'
 import { scanPage, type ScanPageOptions, type ScanPageResult } from './reads/scan-page.ts'
-import { hasMisplacedCursor, scan, type ScanOptions } from './reads/scan.ts'
+import { scan, type ScanOptions } from './reads/scan.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
 import {
   transact,
@@ -129,6 +130,10 @@ import {
   type WatchEvent,
   type WatchOptions,
 } from './reads/watch.ts'
+
+const IMPORT_KEYS = new KnownKeys<Pick<OfflineOptions, 'wallMicros'>>('the options of import', {
+  wallMicros: 1,
+})
 
 /** The result of `increment`. */
 export interface IncrementResult extends WriteResult {
@@ -258,7 +263,7 @@ export class Client implements AsyncDisposable {
   get<_V = Value>(key: KeyInput, options?: ReadOptions): Promise<Entry | undefined>
   get(key: KeyInput, options: ReadOptions = {}): Promise<Entry | undefined> {
     return guard(() => {
-      OPTIONS.read.warn(options)
+      OPTIONS.read.require(options)
       const { keyspace, key: name } = this.target(key, options)
       const get = { keyspace, key: keyBytes(name), at: readTime(options.at) }
       if (options.consistency !== undefined) Object.assign(get, this.core.consistency(options))
@@ -278,7 +283,7 @@ export class Client implements AsyncDisposable {
    */
   read<V = Value>(key: KeyInput, options: ReadOptions = {}): Promise<Reading<V>> {
     return guard(() => {
-      OPTIONS.read.warn(options)
+      OPTIONS.read.require(options)
       return readWithContext(this.core, key, options) as Promise<Reading<V>>
     })
   }
@@ -371,7 +376,7 @@ export class Client implements AsyncDisposable {
     keys: readonly KeyInput[],
     options: ReadOptions = {},
   ): Promise<(Entry | undefined)[]> {
-    OPTIONS.read.warn(options)
+    OPTIONS.read.require(options)
     return getMany(this.core, keys, OPTIONS.read.copy(options))
   }
 
@@ -384,7 +389,7 @@ export class Client implements AsyncDisposable {
   scan<V = Value>(options?: ScanOptions): AsyncGenerator<KeyedEntry<V>, void, undefined>
   scan<_V = Value>(options?: ScanOptions): AsyncGenerator<KeyedEntry, void, undefined>
   scan(options: ScanOptions = {}): AsyncGenerator<KeyedEntry, void, undefined> {
-    if (!hasMisplacedCursor(options)) OPTIONS.scan.warn(options)
+    OPTIONS.scan.require(options)
     return scan(this.core, OPTIONS.scan.copy(options))
   }
 
@@ -470,7 +475,7 @@ export class Client implements AsyncDisposable {
    * and limited in size.
    */
   async conflicts(key: KeyInput, options: ConflictsOptions = {}): Promise<ConflictHistory> {
-    OPTIONS.past.warn(options)
+    OPTIONS.past.require(options)
     return readConflicts(this.core, key, OPTIONS.past.copy(options))
   }
 
@@ -478,7 +483,7 @@ export class Client implements AsyncDisposable {
   history<V = Value>(key: KeyInput, options?: HistoryOptions): Promise<KeyHistory<V>>
   history<_V = Value>(key: KeyInput, options?: HistoryOptions): Promise<KeyHistory>
   async history(key: KeyInput, options: HistoryOptions = {}): Promise<KeyHistory> {
-    OPTIONS.past.warn(options)
+    OPTIONS.past.require(options)
     return readHistory(this.core, key, OPTIONS.past.copy(options))
   }
 
@@ -502,7 +507,7 @@ export class Client implements AsyncDisposable {
   watch<V = Value>(options?: WatchOptions): AsyncGenerator<WatchEvent<V>, void, undefined>
   watch<_V = Value>(options?: WatchOptions): AsyncGenerator<WatchEvent, void, undefined>
   watch(options: WatchOptions = {}): AsyncGenerator<SyncedWatchEvent, void, undefined> {
-    OPTIONS.watch.warn(options)
+    OPTIONS.watch.require(options)
     return watch(this.core, OPTIONS.watch.copy(options))
   }
 
@@ -531,7 +536,7 @@ export class Client implements AsyncDisposable {
   ): Promise<WriteResult>
   put(key: KeyInput, value: AnyValueInput, options: PutOptions = {}): Promise<WriteResult> {
     return guard(() => {
-      OPTIONS.put.warn(options)
+      OPTIONS.put.require(options)
       const target = this.target(key, options)
       const { clusterClock } = this.core.dispatcher
       const put = putRequest(target.keyspace, target.key, value, options, clusterClock)
@@ -552,7 +557,7 @@ export class Client implements AsyncDisposable {
     options: UpdateOptions = {},
   ): Promise<V> {
     return guard(() => {
-      OPTIONS.update.warn(options)
+      OPTIONS.update.require(options)
       return update(this.core, key, change, options)
     })
   }
@@ -593,7 +598,7 @@ export class Client implements AsyncDisposable {
    */
   delete(key: KeyInput, options: OverwriteOptions = {}): Promise<WriteResult> {
     return guard(() => {
-      OPTIONS.delete.warn(options)
+      OPTIONS.delete.require(options)
       const target = this.target(key, options)
       const request = deleteRequest(target.keyspace, target.key, options)
       return this.write(target, options, request, { delete: request })
@@ -607,10 +612,7 @@ export class Client implements AsyncDisposable {
    */
   deleteRange(options: DeleteRangeOptions): Promise<DeleteRangeResult> {
     return guard(() => {
-      // A misspelled bound would delete the whole partition, so an unknown option is an error here.
-      const isUnbounded = (options.prefix ?? options.start ?? options.end) === undefined
-      if (isUnbounded) OPTIONS.deleteRange.require(options)
-      else OPTIONS.deleteRange.warn(options)
+      OPTIONS.deleteRange.require(options)
       return deleteRange(this.core, OPTIONS.deleteRange.copy(options))
     })
   }
@@ -640,7 +642,7 @@ export class Client implements AsyncDisposable {
     options: IncrementOptions = {},
   ): Promise<IncrementResult> {
     return guard(() => {
-      OPTIONS.increment.warn(options)
+      OPTIONS.increment.require(options)
       const target = this.target(key, options)
       const increment = incrementRequest(target.keyspace, target.key, by, options)
       const written = this.write(target, options, increment, { increment })
@@ -720,7 +722,7 @@ export class Client implements AsyncDisposable {
     entries: readonly BatchEntry<AnyValueInput>[],
     options: WriteOptions = {},
   ): Promise<(WriteResult | RingKvError)[]> {
-    OPTIONS.edit.warn(options)
+    OPTIONS.edit.require(options)
     return batchPut(this.core, entries, OPTIONS.edit.copy(options))
   }
 
@@ -729,6 +731,7 @@ export class Client implements AsyncDisposable {
    * @throws `INVALID_ARGUMENT` if the client was connected without an `actor`.
    */
   offlineSession(options: Pick<OfflineOptions, 'wallMicros'> = {}): OfflineSession {
+    checkObject('the options of an offline session', options)
     const { actor, keyspace } = this.core.defaults
     return new OfflineSession({ actor, keyspace, ...options })
   }
@@ -751,7 +754,7 @@ export class Client implements AsyncDisposable {
     body: (transaction: Transaction) => Promise<Result> | Result,
     options: TransactOptions = {},
   ): Promise<Result> {
-    OPTIONS.transact.warn(options)
+    OPTIONS.transact.require(options)
     return transact(this.core, body, options)
   }
 
@@ -760,7 +763,7 @@ export class Client implements AsyncDisposable {
     body: (transaction: Transaction) => Promise<Result> | Result,
     options: TransactOptions = {},
   ): Promise<Committed<Result>> {
-    OPTIONS.transact.warn(options)
+    OPTIONS.transact.require(options)
     return transactWithTimestamp(this.core, body, options)
   }
 
@@ -774,7 +777,7 @@ export class Client implements AsyncDisposable {
     oneShot: OneShot<AnyValueInput>,
     options: OneShotOptions = {},
   ): Promise<OneShotResult> {
-    OPTIONS.transactOnce.warn(options)
+    OPTIONS.transactOnce.require(options)
     return transactOnce(this.core, oneShot, options)
   }
 
@@ -786,7 +789,7 @@ export class Client implements AsyncDisposable {
    * @throws `WRONG_CLUSTER` if the operation was sent to another cluster.
    */
   async resolve(operation: UnresolvedOperation, options: CallOptions = {}): Promise<Resolution> {
-    OPTIONS.call.warn(options)
+    OPTIONS.call.require(options)
     const deadlineMs = this.core.deadline(options)
     // The id stays unacknowledged until it expires, so that any client can resolve it again.
     return resolveOperation(this.core, operation, deadlineMs, options.signal)
@@ -827,7 +830,7 @@ export class Client implements AsyncDisposable {
     options: ListEditOptions,
   ): Promise<ListResult> {
     return guard(() => {
-      LIST_OPTIONS.edit.warn(options)
+      LIST_OPTIONS.edit.require(options)
       const target = this.target(key, options)
       const list = listRequest(target.keyspace, target.key, elements, options)
       return this.write(target, options, list, { [edit]: list }) as Promise<ListResult>
@@ -840,7 +843,6 @@ export class Client implements AsyncDisposable {
     options: PatchOptions,
   ): Promise<WriteResult<V>> {
     return guard(() => {
-      // An ignored `context` or `ttlMs` would promise what a patch does not do.
       OPTIONS.patch.require(options)
       const target = this.target(key, options)
       const patch = patchRequest(target.keyspace, target.key, given, options)
@@ -885,6 +887,7 @@ export class OfflineSession extends OfflineSessionBase<Client> {
    * @throws `INVALID_ARGUMENT` if `text` is not a valid export.
    */
   static import(text: string, options: Pick<OfflineOptions, 'wallMicros'> = {}): OfflineSession {
+    IMPORT_KEYS.require(options)
     const state = fromJson(text)
     const { actor, keyspace } = state
     return new OfflineSession({ ...options, actor, ...(keyspace !== '' && { keyspace }) }, state)

@@ -27,10 +27,6 @@ export const WAIT_KEYS = new KnownKeys<WaitOptions>('the options of this call', 
 
 /** @throws `INVALID_ARGUMENT` unless `options` is an object that has only known keys. */
 export function checkOptions<Options>(keys: KnownKeys<Options>, options: unknown): void {
-  if (typeof options !== 'object' || options === null) {
-    throw invalid(`the options must be an object, not ${describeTyped(options)}`)
-  }
-  if (options instanceof AbortSignal) throw invalid('pass the signal as an option: { signal }')
   keys.require(options)
   const { signal } = options as { signal?: unknown }
   if (signal !== undefined && !(signal instanceof AbortSignal)) {

@@ -112,11 +112,9 @@ describe('arguments of list methods and scans', () => {
     }
   })
 
-  it('rejects a bigint as the limit of a scan, but not a fraction or a numeric string', async () => {
-    await fails(scanned({ limit: 2n }), /must be a number above 0, not 2n/)
-    for (const limit of [1.5, '2']) {
-      assert.deepEqual(await cluster.waitFor(scanned({ limit })), ['{p}1', '{p}2'])
-    }
+  it('rejects anything but an integer as the limit of a scan', async () => {
+    for (const limit of [2n, 1.5, '2', null])
+      await fails(kv.scan({ limit } as never).next(), /must be an integer above 0/)
   })
 
   it('says that a scan in a transaction requires partitionOf', async () => {

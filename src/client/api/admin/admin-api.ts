@@ -112,6 +112,11 @@ const HOLD_KEYS = new KnownKeys<HoldOptions>('a hold', {
   purpose: 1,
   lifeMs: 1,
 })
+const PARTITION_KEYS = new KnownKeys<Required<NewKeyspace>['partition']>('a partition rule', {
+  kind: 1,
+  parts: 1,
+  separator: 1,
+})
 const PARTITION_KINDS: readonly string[] = ['key', 'first', 'all']
 
 /**
@@ -166,6 +171,7 @@ export class Admin implements AsyncDisposable {
   async createKeyspace(name: string, rules: NewKeyspace = {}): Promise<Keyspace> {
     NEW_KEYS.require(rules)
     const { partition = { kind: 'key' } } = rules
+    PARTITION_KEYS.require(partition)
     if (!PARTITION_KINDS.includes(partition.kind)) {
       throw invalid(`partition.kind must be one of ${PARTITION_KINDS.join(', ')}`)
     }

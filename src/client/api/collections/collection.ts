@@ -13,7 +13,7 @@ import {
 } from '../admin/collections.ts'
 import { watchQuery, type WatchQueryOptions, type WatchQueryResult } from '../live/watch-query.ts'
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
-import { KnownKeys } from '../options/known-keys.ts'
+import { checkObject, KnownKeys } from '../options/known-keys.ts'
 import type { CallOptions, OverwriteOptions, ReadOptions } from '../options/options.ts'
 import {
   namedPartition,
@@ -35,13 +35,11 @@ import { withResult, type Reading, type UpdateOptions } from '../writes/edit-loo
 import type { CollectionClient, DocumentClient, SelectionClient } from './collection-client.ts'
 import type { ChangesOf, IndexesOf, MergeRulesOf, PatchOperationOf } from './document-types.ts'
 import type {
-  InTransaction,
-  OnlyAny,
   OptionallyInTransaction,
+  Outside,
   PutOptionsOf,
   TransactionOption,
   WithFilterOf,
-  WithoutKeyspace,
 } from './handle-options.ts'
 import { documentsIn } from './transaction-documents.ts'
 import { TransactionSelections } from './transaction-selections.ts'
@@ -189,26 +187,18 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   }
 
   /** Reads a document, with the context for a later `put`. Returns `undefined` if there is none. */
-  get(id: string, options: ReadInTransaction): Promise<Entry<T> | undefined>
-  get(id: string, options?: WithoutKeyspace<ReadOptions>): Promise<Entry<T> | undefined>
-  get(id: string, options: object = {}): Promise<Entry<T> | undefined> {
+  get(id: string, options: ReadInTransaction = {}): Promise<Entry<T> | undefined> {
     return this.call(options, (client, own) => client.get<T>(this.key(id), own))
   }
 
   /** Like `get`, but also returns a context if there is no document, so creations merge. */
-  read(id: string, options: ReadInTransaction): Promise<Reading<T>>
-  read(id: string, options?: WithoutKeyspace<ReadOptions>): Promise<Reading<T>>
-  read(id: string, options: object = {}): Promise<Reading<T>> {
+  read(id: string, options: ReadInTransaction = {}): Promise<Reading<T>> {
     return this.call(options, (client, own) => client.read<T>(this.key(id), own))
   }
 
   /** Writes a document. With a `context`, it merges under the collection's rules. */
-  // A generic overload could not be called on a union of handles. The second also takes the options
-  // of the first, so that a fake without `tx` fits it. `Parameters` and wrappers use the last.
-  put(id: string, document: T, options?: PutOptionsOf<T>): Promise<WriteResult<T>>
+  put(id: string, document: T, options?: Outside<PutOptionsOf<T>>): Promise<WriteResult<T>>
   put(id: string, document: T, options?: OptionallyInTransaction<PutOptionsOf<T>>): Promise<unknown>
-  // eslint-disable-next-line @typescript-eslint/unified-signatures -- the signature of release 0.10
-  put(id: string, document: T, options?: PutOptionsOf<T>): Promise<WriteResult<T>>
   put(id: string, document: T, options: object = {}): Promise<unknown> {
     return this.call(options, (client, own) => client.put(this.key(id), checked(document), own))
   }
@@ -221,18 +211,17 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   patch(
     id: string,
     patch: ChangesOf<T> | readonly PatchOperationOf<T>[],
-    options: OnlyAny<PatchOptions>,
+    options?: Outside<PatchOptions>,
   ): Promise<WriteResult<T>>
   patch(
     id: string,
     patch: ChangesOf<T> | readonly PatchOperationOf<T>[],
-    options: InTransaction<PatchOptions, Exclude<keyof PatchOptions, 'ifExists'>>,
+    options?: OptionallyInTransaction<
+      PatchOptions,
+      PatchOptions,
+      Exclude<keyof PatchOptions, 'ifExists'>
+    >,
   ): Promise<unknown>
-  patch(
-    id: string,
-    patch: ChangesOf<T> | readonly PatchOperationOf<T>[],
-    options?: WithoutKeyspace<PatchOptions>,
-  ): Promise<WriteResult<T>>
   patch(id: string, patch: object, options: PatchOptions = {}): Promise<unknown> {
     return this.call(options, (client, own) => {
       const all = { ...own, ifExists: options.ifExists ?? true }
@@ -249,26 +238,15 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   update(
     id: string,
     change: (document: T | undefined) => T | Promise<T>,
-    options: OptionallyInTransaction<UpdateOptions>,
-  ): Promise<T>
-  update(
-    id: string,
-    change: (document: T | undefined) => T | Promise<T>,
-    options?: WithoutKeyspace<UpdateOptions>,
-  ): Promise<T>
-  update(
-    id: string,
-    change: (document: T | undefined) => T | Promise<T>,
-    options: object = {},
+    options: OptionallyInTransaction<UpdateOptions> = {},
   ): Promise<T> {
     const next = (document: T | undefined): T | Promise<T> => withResult(change(document), checked)
     return this.call(options, (client, own) => client.update<T>(this.key(id), next, own))
   }
 
   /** Deletes a document. Succeeds if there is none. */
-  delete(id: string, options: OnlyAny<OverwriteOptions>): Promise<WriteResult<T>>
-  delete(id: string, options: InTransaction<OverwriteOptions>): Promise<unknown>
-  delete(id: string, options?: WithoutKeyspace<OverwriteOptions>): Promise<WriteResult<T>>
+  delete(id: string, options?: Outside<OverwriteOptions>): Promise<WriteResult<T>>
+  delete(id: string, options?: OptionallyInTransaction<OverwriteOptions>): Promise<unknown>
   delete(id: string, options: object = {}): Promise<unknown> {
     return this.call(options, (client, own) => client.delete(this.key(id), own))
   }
@@ -415,6 +393,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     ) => Result | Promise<Result>,
   ): Promise<Result> {
     return stepOf(transactionOf(options), async () => {
+      checkObject('the options of this call', options)
       const { tx, ...rest } = options as { tx?: Transaction | null }
       if (tx !== null) checkTransactionOption(options)
       return run(tx ?? undefined, this.own(rest as Options))

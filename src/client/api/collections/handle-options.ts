@@ -5,7 +5,7 @@ import type { Transaction } from '../transactions/transaction.ts'
 import type { EqualsOf, FilterOf, MergeRulesOf } from './document-types.ts'
 
 /** The options of a call, without the keyspace, which is the collection's. */
-export type WithoutKeyspace<Options> = Omit<Options, 'keyspace'>
+type WithoutKeyspace<Options> = Omit<Options, 'keyspace'>
 
 /** The options of a put, with merge rules for the fields of `T`. */
 export type PutOptionsOf<T> = Omit<PutOptions, 'keyspace' | 'merge'> & {
@@ -16,15 +16,18 @@ export type PutOptionsOf<T> = Omit<PutOptions, 'keyspace' | 'merge'> & {
  * The options of a call in a transaction, which has its own timeout, signal and actor. They are a
  * subtype of the call's other options, so that one wrapper can pass on both.
  */
-export type InTransaction<Options, Refused extends string = never> = WithoutKeyspace<Options> &
+type InTransaction<Options, Refused extends string = never> = WithoutKeyspace<Options> &
   Partial<Record<Refused | 'timeoutMs' | 'signal' | 'actor', never>> & {
     /** The call is a step of this transaction. With `undefined`, it runs on its own. */
     readonly tx: Transaction | undefined
   }
 
-/** For a call with the same result in a transaction. A fake that knows no `tx` fits it. */
+/** The options of a call that runs on its own. Only then does a write have a result. */
+export type Outside<Options> = WithoutKeyspace<Options> & { readonly tx?: undefined }
+
+/** The options of a call in a transaction, or outside one. */
 export type OptionallyInTransaction<Options, Step = Options, Refused extends string = never> =
-  InTransaction<Step, Refused> | (WithoutKeyspace<Options> & { readonly tx?: undefined })
+  InTransaction<Step, Refused> | Outside<Options>
 
 /** The option of a query, count or list that makes it a step of a transaction. */
 export interface TransactionOption {
@@ -35,12 +38,6 @@ export interface TransactionOption {
    */
   readonly tx?: Transaction | undefined
 }
-
-/**
- * Matches only options of the type `any`. Those select the first overload, which must therefore
- * have the result of a call outside a transaction.
- */
-export type OnlyAny<Options> = WithoutKeyspace<Options> & { readonly tx: never }
 
 /** The options of a query or count, with `equals` typed by the fields of the index. */
 type WithEqualsOf<Options, T, Fields extends readonly unknown[]> = Omit<

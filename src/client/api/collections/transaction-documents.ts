@@ -1,7 +1,7 @@
 /** The calls of a collection's handle that have the option `tx`. */
 import { KnownKeys } from '../options/known-keys.ts'
 import type { OverwriteOptions, ReadOptions } from '../options/options.ts'
-import { withoutCallOptions, type Transaction } from '../transactions/transaction.ts'
+import type { Transaction } from '../transactions/transaction.ts'
 import { updateIn, type Reading, type UpdateOptions } from '../writes/edit-loop.ts'
 import type { DocumentClient } from './collection-client.ts'
 
@@ -19,7 +19,7 @@ export function documentsIn(tx: Transaction): DocumentClient {
     patch: (key, operations, options) => tx.patch(key, operations, options),
     mergePatch: (key, changes, options) => tx.mergePatch(key, changes, options),
     update(key, change, options) {
-      UPDATE_KEYS.require(withoutCallOptions(options))
+      UPDATE_KEYS.require(options)
       return updateIn(tx, key, change, options.keyspace, options.ttlMs)
     },
     delete: (key, options) => tx.delete(key, withoutOwnContext(tx, key, options)),

@@ -34,10 +34,10 @@ import { redefinedError } from '../admin/collections.ts'
 import type { ClientCore } from '../client-core.ts'
 import { storedDocument, storedQuery } from '../live/stored-form.ts'
 import { OPTIONS } from '../options/option-keys.ts'
+import type { CallOptions } from '../options/options.ts'
 import { partitionField } from '../options/partition-option.ts'
 import { checkEmptyPartition } from '../reads/empty-partition.ts'
 import {
-  checkLimit,
   count,
   pageLimit,
   queryRequest,
@@ -52,9 +52,9 @@ import {
   type SendRead,
 } from '../reads/query.ts'
 import { bytesOfCursor, fillPage, type ScanPageOptions } from '../reads/scan-page.ts'
-import { isReverse } from '../reads/scan-request.ts'
+import { checkLimit, isReverse } from '../reads/scan-request.ts'
 import type { RangeOptions, ScannedRange } from '../transactions/transaction-scan.ts'
-import { withoutCallOptions, type Transaction } from '../transactions/transaction.ts'
+import type { Transaction } from '../transactions/transaction.ts'
 import type { SelectionClient } from './collection-client.ts'
 
 const GUARD_KEY =
@@ -98,7 +98,8 @@ export class TransactionSelections implements SelectionClient {
   }
 
   private async page(collection: string, index: string, options: QueryOptions): Promise<QueryPage> {
-    OPTIONS.query.require(withoutCallOptions(options))
+    OPTIONS.query.require(options)
+    refuseCallOptions(options)
     const [limit, { cursor }] = [pageLimit(options), options]
     const request = queryRequest(this.core, { collection, index }, options)
     if (this.isSnapshot) return readPage(this.tx.readStored, request, cursor, limit)
@@ -121,7 +122,8 @@ export class TransactionSelections implements SelectionClient {
     options: CountOptions = of as CountOptions,
   ): Promise<number> {
     const name = typeof of === 'string' ? { collection: of, index: index! } : undefined
-    ;(name ? OPTIONS.count : OPTIONS.countPrefix).require(withoutCallOptions(options))
+    ;(name ? OPTIONS.count : OPTIONS.countPrefix).require(options)
+    refuseCallOptions(options)
     if (this.isSnapshot) return count(this.core, name, options, this.tx.readStored)
     const counted = await this.validatedCount(name, options)
     if (counted === 0)
@@ -147,7 +149,8 @@ export class TransactionSelections implements SelectionClient {
   /** A cursor only gives the position, since the snapshot is the transaction's. */
   scanPage<V>(options: ScanPageOptions): Promise<QueryPage<V>>
   async scanPage(options: ScanPageOptions): Promise<QueryPage> {
-    const { keyspace, partitionOf, after } = withoutCallOptions(options)
+    refuseCallOptions(options)
+    const { keyspace, partitionOf, after } = options
     const [limit, reverse] = [pageLimit(options), isReverse(options)]
     const named = partitionOf === undefined ? NO_KEY : toKey(partitionOf)
     const scopeIn = (id?: number): CursorScope =>
@@ -274,6 +277,11 @@ export class TransactionSelections implements SelectionClient {
 }
 
 const NO_KEY = '' as Key
+
+function refuseCallOptions({ timeoutMs, signal }: CallOptions): void {
+  if (timeoutMs === undefined && signal === undefined) return
+  throw invalid('a step of a transaction takes no "timeoutMs" or "signal": pass them to transact')
+}
 
 function positionIn(scope: CursorScope, cursor: Uint8Array): Key | undefined {
   return cursor.length === 0 ? undefined : decodeKeyCursor(scope, cursor).key

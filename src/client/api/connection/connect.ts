@@ -43,7 +43,8 @@ export async function connect(
   options: ConnectOptions = {},
 ): Promise<Client> {
   checkAddresses(addresses)
-  OPTIONS.connect.warn(options)
+  OPTIONS.connect.require(options)
+  if (options.tls !== undefined) OPTIONS.tls.require(options.tls)
   const defaults = resolveConnectOptions(options)
   const { signal } = options
   signal?.throwIfAborted()
@@ -107,7 +108,8 @@ export function connectAdmin(
   options: AdminConnectOptions = {},
 ): Admin {
   checkAddresses(addresses)
-  OPTIONS.connectAdmin.warn(options)
+  OPTIONS.connectAdmin.require(options)
+  if (options.tls !== undefined) OPTIONS.tls.require(options.tls)
   checkLogin(options)
   const { timeoutMs } = resolveConnectOptions(options)
   return new Admin(new AdminClient(addresses, { ...options, timeoutMs, discover: true }))

@@ -196,7 +196,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * @throws `INVALID_ARGUMENT` for an invalid `actor`.
    */
   constructor(options: OfflineOptions, state?: OfflineState) {
-    SESSION_KEYS.warn(options)
+    SESSION_KEYS.require(options)
     const { actor, wallMicros = systemWallMicros } = options
     const problem = actorProblem(actor)
     if (problem !== undefined) throw invalid(problem)
@@ -228,6 +228,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * keeps both the edit and the version that it is based on.
    */
   async fetch(kv: Client, keys: readonly KeyInput[], options: FetchOptions = {}): Promise<void> {
+    FETCH_KEYS.require(options)
     const before = new Set(this.namesOf(keys, options).map((name) => this.keys.get(idOf(name))))
     for (const { id, fresh } of await this.read(kv, keys, options)) {
       const state = this.keys.get(id)
@@ -243,6 +244,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     keys: readonly KeyInput[],
     options: FetchOptions = {},
   ): Promise<void> {
+    FETCH_KEYS.require(options)
     await this.turns.run(kv.core, options, async (left) => {
       for (const { id, fresh } of await this.read(kv, keys, { ...options, ...left }))
         this.keys.set(id, fresh)
@@ -262,6 +264,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    *   committed a later one that may include it. That key is left unchanged; use `takeTheirs`.
    */
   async redo(kv: Client, keys: readonly KeyInput[], options: FetchOptions = {}): Promise<void> {
+    FETCH_KEYS.require(options)
     await this.turns.run(kv.core, options, (left) => this.rebase(kv, keys, { ...options, ...left }))
   }
 
@@ -308,6 +311,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
 
   /** Sets the value locally. A key that was not fetched is assumed not to exist. */
   put(key: KeyInput, value: AnyValueInput, options: OfflinePutOptions = {}): void {
+    PUT_KEYS.require(options)
     const { ttlMs } = options
     const expiry = ttlMs === undefined ? 0 : expiryAfter(ttlMs, this.clock.now())
     checkTexts(value, toKey(key))
@@ -414,7 +418,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    *   again.
    */
   async commit(kv: Client, options: OfflineCommitOptions = {}): Promise<readonly OfflineResult[]> {
-    COMMIT_KEYS.warn(options)
+    COMMIT_KEYS.require(options)
     if (options.merge !== undefined) encodeRules(options.merge)
     this.checkActor(kv)
     this.bindTo(kv)
@@ -538,7 +542,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
 
   private edit(keyInput: KeyInput, operation: OfflineOperation, options: OfflineEditOptions): void {
     const optionKeys = operation.op === 'put' ? PUT_KEYS : EDIT_KEYS
-    optionKeys.warn(options)
+    optionKeys.require(options)
     const { onConflict, merge } = options
     if (merge !== undefined) encodeRules(merge)
     if (onConflict !== undefined) encodePolicy(onConflict)
@@ -567,7 +571,6 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     keys: readonly KeyInput[],
     options: FetchOptions,
   ): Promise<{ id: string; fresh: OfflineKeyState }[]> {
-    FETCH_KEYS.warn(options)
     this.bindTo(kv)
     if (options.keyspace === undefined) this.checkKeyspace(kv)
     const keyspace = this.keyspaceOf(options)

@@ -1,22 +1,19 @@
 /**
- * Detects misspelled keys in the objects that JavaScript callers pass. In a transaction an ignored
- * key changes what is written (`if` instead of `compare` makes it unconditional), so there it is an
- * error. Elsewhere it is a warning, once per process, to stay compatible with programs that pass
- * extra keys. A transaction is never ignored.
+ * Rejects misspelled keys in the objects that JavaScript callers pass. An ignored key would change
+ * what a call does: with `ttl` for `ttlMs` a value would never expire, and with `if` for `compare`
+ * a transaction would be unconditional.
  */
 import { types } from 'node:util'
 import { closestMatch } from 'leven'
 import { invalid } from '../../../base/errors.ts'
 import { quoted } from '../../../base/printable.ts'
-import { describeValue } from '../../../base/describe-value.ts'
+import { describeTyped, describeValue } from '../../../base/describe-value.ts'
 import { refuseTransaction } from './transaction-option.ts'
 
 /** The keys of any alternative of a union. */
 type KeyOf<Shape> = Shape extends unknown ? keyof Shape & string : never
 
 const TYPOS_MAX = 2
-/** Bounds the memory for a caller that passes data as options. */
-const WARNINGS_MAX = 100
 
 /** Maps names used by other stores to the RingKV names to suggest. */
 const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map(
@@ -37,13 +34,12 @@ const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map(
     value: ['by', 'elements'],
     values: ['elements'],
     expires: ['expiry'],
+    ifnotexists: ['ifAbsent'],
   }),
 )
 
 /** Keys that several kinds of objects share. */
 export const RANGE_KEYS = { prefix: 1, start: 1, end: 1 }
-
-const warned = new Set<string>()
 
 export class KnownKeys<Shape> {
   private readonly what: string
@@ -55,25 +51,13 @@ export class KnownKeys<Shape> {
     this.keys = new Set(Object.keys(keys))
   }
 
-  /** Throws `INVALID_ARGUMENT` for an unknown key. */
-  require(object: object): void {
+  /** Throws `INVALID_ARGUMENT` for an unknown key, or for anything but an object. */
+  require(object: unknown): void {
+    checkObject(this.what, object)
     for (const key in object) {
       if (!this.isUnknown(object, key)) continue
       refuseTransaction(object, key)
       throw invalid(this.problem(key))
-    }
-  }
-
-  warn(object: object): void {
-    for (const key in object) {
-      if (!this.isUnknown(object, key)) continue
-      refuseTransaction(object, key)
-      const name = `${this.what} ${key}`
-      if (warned.has(name) || warned.size >= WARNINGS_MAX) continue
-      warned.add(name)
-      process.emitWarning(`RingKV ignores an unknown option: ${this.problem(key)}`, {
-        code: 'RINGKV_UNKNOWN_OPTION',
-      })
     }
   }
 
@@ -100,6 +84,20 @@ export class KnownKeys<Shape> {
     const advice = likely === undefined ? `use ${known.join(', ')}` : `did you mean "${likely}"?`
     return `${quoted(describeValue(key))} is not a key of ${this.what}; ${advice}`
   }
+}
+
+/**
+ * Catches a value in place of the options, such as a context, a date, a signal or a promise. Call
+ * it before a spread, which accepts anything.
+ */
+export function checkObject(what: string, given: unknown): asserts given is object {
+  const tag = Object.prototype.toString.call(given)
+  if (tag === '[object Object]') return
+  const kind = tag.slice('[object '.length, -1)
+  if (kind === 'AbortSignal') throw invalid('pass the signal as an option: { signal }')
+  const isInstance = Object(given) === given && !Array.isArray(given)
+  const found = isInstance ? `an instance of ${kind}` : describeTyped(given)
+  throw invalid(`${what} must be an object, not ${found}`)
 }
 
 function copyOption(value: unknown): unknown {

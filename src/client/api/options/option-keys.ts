@@ -1,4 +1,5 @@
-/** The keys of each options object of the client. An unknown one causes a warning. */
+/** The keys of each options object of the client. */
+import type { ClientFiles } from '../connection/tls.ts'
 import type { ConflictsOptions } from '../reads/conflict-history.ts'
 import type {
   CountOptions,
@@ -50,6 +51,7 @@ export const OPTIONS = {
     ...CREDENTIALS,
     timeoutMs: 1,
   }),
+  tls: new KnownKeys<ClientFiles>('the option tls', { ca: 1, certificate: 1, cert: 1, key: 1 }),
   call: new KnownKeys<CallOptions>('the options of this call', CALL),
   transact: new KnownKeys<TransactOptions>('the options of transact', {
     ...TRANSACT,

@@ -17,7 +17,7 @@ import { checkEmptyPartition } from './empty-partition.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { QueryIteration } from './query-iteration.ts'
 import { fillPage } from './scan-page.ts'
-import { boundBytes, checkPageRows, isReverse } from './scan-request.ts'
+import { boundBytes, checkLimit, checkPageRows, isReverse } from './scan-request.ts'
 
 const LIMIT_DEFAULT = 100
 const PAGE_ROWS_DEFAULT = 1000
@@ -329,9 +329,4 @@ function encodeFilter(filter: QueryFilter): wire.IndexFilter.$Properties {
     if (filter[name] !== undefined) encoded[name] = documentText(filter[name], () => name)
   }
   return encoded
-}
-
-export function checkLimit(limit: number = Infinity): number {
-  if (limit === Infinity || (Number.isSafeInteger(limit) && limit > 0)) return limit
-  throw invalid(`the limit must be an integer above 0, not ${describeTyped(limit)}`)
 }

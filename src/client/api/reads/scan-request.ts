@@ -1,12 +1,18 @@
 /** The options of scans, their request, and the checks of its response. */
-import { describeValue } from '../../../base/describe-value.ts'
+import { describeTyped, describeValue } from '../../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
 import { determinesPartition } from '../../../model/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { toKey, toKeyBound, type KeyInput } from '../../wire/keys.ts'
 import type { ClientCore, Invocation } from '../client-core.ts'
-import { anyReplicaOf, checkNumber, readTime, type ReadOptions } from '../options/options.ts'
+import {
+  anyReplicaOf,
+  checkNumber,
+  flagOf,
+  readTime,
+  type ReadOptions,
+} from '../options/options.ts'
 
 const PAGE_ROWS_MAX = 10_000
 
@@ -53,7 +59,7 @@ export function scanRequest(core: ClientCore, options: ScanRange, keyOrder: bool
     end: boundBytes(end, 'end'),
     after: boundBytes(after, 'after'),
     at: readTime(options.at),
-    keysOnly: keysOnly ?? false,
+    keysOnly: flagOf('keysOnly', keysOnly),
     partitionOf: boundBytes(partitionOf, 'partitionOf'),
     // A list must show what this client has just written, even if the gateway's clock is behind.
     floor: keyOrder ? core.dispatcher.newestWriteTimestamp : 0,
@@ -66,6 +72,11 @@ export function checkPageRows(what: string, rows: number): number {
   checkNumber(what, rows)
   if (Number.isInteger(rows) && rows > 0 && rows <= PAGE_ROWS_MAX) return rows
   throw invalid(`${what} must be from 1 to ${PAGE_ROWS_MAX}, not ${rows}`)
+}
+
+export function checkLimit(limit: number = Infinity): number {
+  if (limit === Infinity || (Number.isSafeInteger(limit) && limit > 0)) return limit
+  throw invalid(`the limit must be an integer above 0, not ${describeTyped(limit)}`)
 }
 
 /** @throws `INVALID_ARGUMENT` if the option is not a boolean. */

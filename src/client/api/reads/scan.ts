@@ -3,8 +3,6 @@
  * any number of shards sees one consistent snapshot. Nodes divide the rest of a long scan into
  * parts, several of which are fetched in parallel.
  */
-import { describeTyped } from '../../../base/describe-value.ts'
-import { invalid } from '../../../base/errors.ts'
 import type { Key } from '../../../base/ids.ts'
 import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -13,6 +11,7 @@ import { toKey } from '../../wire/keys.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { anyReplicaOf } from '../options/options.ts'
 import {
+  checkLimit,
   checkOrder,
   checkPageRows,
   needsKeyOrder,
@@ -68,17 +67,6 @@ interface PageSlot {
   page: Promise<Page> | undefined
 }
 
-/**
- * Whether the caller takes `scan` for `scanPage`, and would get the first page again. Release 0.8
- * ignored a `cursor`, so this holds only with options that it lacked: it had `reverse` only with
- * `partitionOf`.
- */
-export function hasMisplacedCursor(options: ScanOptions & { readonly cursor?: unknown }): boolean {
-  const { cursor, order, after, reverse, partitionOf } = options
-  if (cursor === undefined) return false
-  return (order ?? after) !== undefined || (reverse === true && partitionOf === undefined)
-}
-
 /** See `RingKvClient.scan`. */
 export function scan(
   core: ClientCore,
@@ -92,9 +80,7 @@ async function* rowsOf(
   options: ScanOptions,
   interruption: Interruption,
 ): AsyncGenerator<KeyedEntry, void, undefined> {
-  if (hasMisplacedCursor(options))
-    throw invalid('scan takes no cursor: use scanPage, which returns one and continues from it')
-  const limit = checkLimit(options.limit ?? Infinity)
+  const limit = checkLimit(options.limit)
   const pageRows = checkPageRows('pageRows', options.pageRows ?? PAGE_ROWS_DEFAULT)
   const keyOrder = needsKeyOrder(options, options.order)
   const request = { ...scanRequest(core, options, keyOrder), limit: Math.min(pageRows, limit) }
@@ -170,12 +156,6 @@ class PagePrefetcher {
     this.slots.splice(this.slots.indexOf(slot) + 1, 0, ...slots)
     this.readAhead()
   }
-}
-
-/** Accepts fractions and numeric strings, for compatibility with earlier releases. */
-function checkLimit(limit: number): number {
-  if (!['bigint', 'symbol'].includes(typeof limit) && limit > 0) return limit
-  throw invalid(`a scan's limit must be a number above 0, not ${describeTyped(limit)}`)
 }
 
 /** @param start undefined = the first page */

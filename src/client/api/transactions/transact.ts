@@ -3,7 +3,8 @@
  * names keys to lock. Each later one first reserves the keys and ranges that the lost
  * attempts used.
  */
-import { hasCode, RingKvError, type ErrorCode } from '../../../base/errors.ts'
+import { describeTyped } from '../../../base/describe-value.ts'
+import { hasCode, invalid, RingKvError, type ErrorCode } from '../../../base/errors.ts'
 import { FEATURES } from '../../../base/features.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -12,13 +13,7 @@ import { isOutcomeUnknown, isValidatedRefusal, type OperationKey } from '../../w
 import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
 import { operationKeys } from '../writes/operations.ts'
-import { KnownKeys } from '../options/known-keys.ts'
-import {
-  actorOf,
-  type ActorOption,
-  type CallOptions,
-  type Consistency,
-} from '../options/options.ts'
+import { actorOf, type ActorOption, type CallOptions } from '../options/options.ts'
 import { snapshotMode, strictMode } from './attempt-mode.ts'
 import type { Reservation, TransactionContext } from './reservation.ts'
 import { RetryState } from './retry-state.ts'
@@ -40,10 +35,9 @@ export interface TransactOptions extends CallOptions, ActorOption {
    * With `'snapshot'`, a `body` that only reads runs once, sees the state at one timestamp, is not
    * validated, and has no limit on its reads. That state includes this client's writes, and may
    * trail those of others by the clock skew between nodes. A `body` that writes or reserves a key
-   * runs again as a strict transaction. `'stale'` is accepted for options that are shared with
-   * reads, and runs as `'strict'` with a warning. Default: `'strict'`.
+   * runs again as a strict transaction. Default: `'strict'`.
    */
-  readonly consistency?: Consistency
+  readonly consistency?: 'strict' | 'snapshot'
 }
 
 /** The result of `transactWithTimestamp`. */
@@ -59,10 +53,6 @@ export interface Committed<Result> {
 
 type Body<Result> = (transaction: Transaction) => Promise<Result> | Result
 
-const LEVELS = new KnownKeys<Record<Exclude<Consistency, 'stale'>, 1>>(
-  'the consistency levels of transact',
-  { strict: 1, snapshot: 1 },
-)
 const NO_USES: readonly KeyUse[] = []
 /** Milliseconds for confirming the reads of a body that has thrown after the deadline. */
 const LATE_CONFIRM_MS = 1000
@@ -123,10 +113,11 @@ async function run<Result>(
   return await runUntilCommitted(context, body, actor, locked)
 }
 
-/** Programs share options with plain reads, so another level only causes a warning. */
-function isSnapshot({ consistency }: TransactOptions): boolean {
-  if (consistency !== undefined) LEVELS.warn({ [consistency]: 1 })
-  return consistency === 'snapshot'
+function isSnapshot({ consistency = 'strict' }: TransactOptions): boolean {
+  if (['strict', 'snapshot'].includes(consistency)) return consistency === 'snapshot'
+  throw invalid(
+    `the consistency of transact must be "strict" or "snapshot", not ${describeTyped(consistency)}`,
+  )
 }
 
 /** Returns undefined if the body needs a strict transaction. Its run is then discarded. */

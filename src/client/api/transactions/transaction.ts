@@ -25,7 +25,7 @@ import {
 import { toKey, type KeyInput, type KeyRange } from '../../wire/keys.ts'
 import type { JsonData } from '../../wire/documents.ts'
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
-import { KnownKeys, RANGE_KEYS } from '../options/known-keys.ts'
+import { checkObject, KnownKeys, RANGE_KEYS } from '../options/known-keys.ts'
 import {
   checkListOptions,
   checkPopMany,
@@ -37,7 +37,6 @@ import { lengthIn, popIn, rangeIn, type ListHost } from './transaction-lists.ts'
 import { encodeOperation, type AnyWriteOperation } from '../writes/operations.ts'
 import {
   flagOf,
-  type CallOptions,
   type IncrementOptions,
   type OverwriteOptions,
   type PutOptions,
@@ -69,7 +68,6 @@ const SCAN_KEYS = new KnownKeys<TransactionScan>('a scan in a transaction', {
   limit: 1,
   reverse: 1,
 })
-const STEP_KEYS = new KnownKeys<KeyspaceOption>('a step of a transaction', { keyspace: 1 })
 
 /** The result of reading a key. It has no stored row if the transaction has written the key. */
 interface Found {
@@ -203,7 +201,7 @@ export class Transaction {
   listLength(key: KeyInput, options: KeyspaceOption = {}): Promise<number> {
     return this.call(async () => {
       checkListOptions('listLength', options)
-      return lengthIn(this.listHost(), key, withoutCallOptions(options))
+      return lengthIn(this.listHost(), key, options)
     })
   }
 
@@ -214,7 +212,7 @@ export class Transaction {
   ): Promise<readonly Scalar[]> {
     return this.call(async () => {
       checkListOptions('listRange', options)
-      return rangeIn(this.listHost(), key, withoutCallOptions(options))
+      return rangeIn(this.listHost(), key, options)
     })
   }
 
@@ -226,7 +224,7 @@ export class Transaction {
     return this.call(async () => {
       checkListOptions('listPop', options)
       this.intendsToWrite = true
-      return (await popIn(this.listHost(), key, 1, withoutCallOptions(options)))[0]
+      return (await popIn(this.listHost(), key, 1, options))[0]
     })
   }
 
@@ -239,7 +237,7 @@ export class Transaction {
     return this.call(async () => {
       checkPopMany(count, options)
       this.intendsToWrite = true
-      return popIn(this.listHost(), key, count, withoutCallOptions(options))
+      return popIn(this.listHost(), key, count, options)
     })
   }
 
@@ -266,13 +264,10 @@ export class Transaction {
    * @throws `KEY_INVALID` if the options select no partition, or two different ones.
    */
   scan<V = Value>(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry<V>[]>
-  // eslint-disable-next-line @typescript-eslint/unified-signatures -- the signature of release 0.9
-  scan<V = Value>(options: TransactionScan): Promise<KeyedEntry<V>[]>
-  scan<_V = Value>(options: TransactionScan): Promise<KeyedEntry[]>
-  scan(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry[]> {
+  scan<_V = Value>(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry[]>
+  scan(options: Partial<TransactionScan> = {}): Promise<KeyedEntry[]> {
     return this.call(async () => {
-      // The copy is an object even if a JavaScript caller passes no options.
-      SCAN_KEYS.require(withoutCallOptions({ ...options }))
+      SCAN_KEYS.require(options)
       return (await this.scanning(options)).rows
     })
   }
@@ -288,7 +283,7 @@ export class Transaction {
     value: AnyValueInput,
     options: Omit<PutOptions, 'timeoutMs' | 'signal' | 'actor'> = {},
   ): void {
-    this.write({ ...options, op: 'put', key, value })
+    this.write({ op: 'put', key, value }, options)
   }
 
   /** Buffers a delete; see `RingKvClient.delete`. */
@@ -296,7 +291,7 @@ export class Transaction {
     key: KeyInput,
     options: Omit<OverwriteOptions, 'timeoutMs' | 'signal' | 'actor'> = {},
   ): void {
-    this.write({ ...options, op: 'delete', key })
+    this.write({ op: 'delete', key }, options)
   }
 
   /** Buffers an addition of `by` (default 1) to the key's integer. A missing key counts as 0. */
@@ -305,42 +300,36 @@ export class Transaction {
     by: bigint | number = 1n,
     options: KeyspaceOption & Pick<IncrementOptions, 'ttlMs'> = {},
   ): void {
-    this.write({ ...options, op: 'increment', key, by })
+    this.write({ op: 'increment', key, by }, options)
   }
 
   /** Buffers an append of elements to the key's list. */
   listAppend(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
-    this.write({ ...options, op: 'append', key, elements, omitValue: true })
+    this.write({ op: 'append', key, elements, omitValue: true }, options)
   }
 
   /** Buffers an insertion of elements, in the given order, at the front of the key's list. */
   listPrepend(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
-    this.write({ ...options, op: 'prepend', key, elements, omitValue: true })
+    this.write({ op: 'prepend', key, elements, omitValue: true }, options)
   }
 
   /** Buffers the removal of every element that equals one of `elements` from the key's list. */
   listRemove(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
-    this.write({ ...options, op: 'remove', key, elements, omitValue: true })
+    this.write({ op: 'remove', key, elements, omitValue: true }, options)
   }
 
   /** Buffers a JSON Patch of the key's document; see `RingKvClient.patch`. */
-  patch(key: KeyInput, operations: readonly PatchOperation[], options?: TransactionPatch): void
-  // eslint-disable-next-line @typescript-eslint/unified-signatures -- the signature of release 0.9
-  patch(key: KeyInput, operations: readonly PatchOperation[], options?: KeyspaceOption): void
   patch(
     key: KeyInput,
     operations: readonly PatchOperation[],
     options: TransactionPatch = {},
   ): void {
-    this.write({ ...options, op: 'patch', key, patch: operations, omitValue: true })
+    this.write({ op: 'patch', key, patch: operations, omitValue: true }, options)
   }
 
   /** Buffers a JSON Merge Patch of the key's document; see `RingKvClient.mergePatch`. */
-  mergePatch(key: KeyInput, changes: object, options?: TransactionPatch): void
-  // eslint-disable-next-line @typescript-eslint/unified-signatures -- the signature of release 0.9
-  mergePatch(key: KeyInput, changes: object, options?: KeyspaceOption): void
   mergePatch(key: KeyInput, changes: object, options: TransactionPatch = {}): void {
-    this.write({ ...options, op: 'mergePatch', key, patch: changes, omitValue: true })
+    this.write({ op: 'mergePatch', key, patch: changes, omitValue: true }, options)
   }
 
   // ---- for the runner and the recipes -----------------------------------------------------------
@@ -491,7 +480,7 @@ export class Transaction {
   }
 
   private async reading(key: KeyInput, options: TransactionRead): Promise<Found> {
-    READ_KEYS.require(withoutCallOptions(options))
+    READ_KEYS.require(options)
     const name = { key: toKey(key), keyspace: this.core.keyspaceOf(options) }
     if (flagOf('forUpdate', options.forUpdate)) {
       this.intendsToWrite = true
@@ -520,17 +509,20 @@ export class Transaction {
     return { name, entry: await this.overlays.get(id)!.read() }
   }
 
-  private write(input: AnyWriteOperation): void {
+  private write(operation: AnyWriteOperation, options: object = {}): void {
     if (this.calls.hasEnded) throw ended()
     this.intendsToWrite = true
-    const given = withoutCallOptions(input)
     const { defaults, dispatcher } = this.core
     const { clusterClock } = dispatcher
-    const write = this.calls.trackWrite(() =>
-      bufferedWrite(encodeOperation(given, defaults.keyspace, clusterClock), clusterClock),
-    )
+    const write = this.calls.trackWrite(() => {
+      const given = withOptions(operation, options)
+      return bufferedWrite(encodeOperation(given, defaults.keyspace, clusterClock), clusterClock)
+    })
     this.writes.push(write)
-    const name = { keyspace: this.core.keyspaceOf(given), key: toKey(given.key) }
+    const name = {
+      keyspace: this.core.keyspaceOf({ ...operation, ...options }),
+      key: toKey(operation.key),
+    }
     const id = pointId(name)
     this.overlayOf(name, id).writes.push(write)
     this.edits.get(id)?.written()
@@ -564,20 +556,19 @@ export class Transaction {
   }
 }
 
+/** The encoder checks the keys of the result, which leaves those that the arguments overwrite. */
+function withOptions(operation: AnyWriteOperation, options: unknown): AnyWriteOperation {
+  checkObject('the options of a write', options)
+  for (const key in options) {
+    if (key !== 'omitValue' && Object.hasOwn(operation, key))
+      throw invalid(`"${key}" is not a key of the options of a write: pass it as an argument`)
+  }
+  return { ...options, ...operation }
+}
+
 function ended(): Error {
   return invalid(
     'this transaction has ended, so the call is not part of it: use it only inside the function ' +
       'of transact, and await everything that uses it',
   )
-}
-
-/**
- * Programs pass one options object to plain calls and to the steps of a transaction. Its timeout
- * and signal do not change what a step reads or writes, so they cause only a warning.
- */
-export function withoutCallOptions<Options extends object>(options: Options): Options {
-  if (!('timeoutMs' in options || 'signal' in options)) return options
-  const { timeoutMs, signal, ...rest } = options as CallOptions
-  STEP_KEYS.warn({ timeoutMs, signal })
-  return rest as Options
 }

@@ -154,7 +154,7 @@ export async function batchPut(
   // Build all requests before sending any, so that one bad argument cannot leave half a batch
   // written.
   const puts = entries.map((entry) => {
-    ENTRY_KEYS.warn(entry)
+    ENTRY_KEYS.require(entry)
     const key = toKey(entry.key)
     return { key, put: putRequest(keyspace, key, entry.value, entry, clusterClock) }
   })

@@ -34,6 +34,7 @@ import {
   checkTimestamp,
   checkUnsigned,
   encodePolicy,
+  flagOf,
   type IncrementOptions,
   type OverwriteOptions,
   type PutOptions,
@@ -174,9 +175,9 @@ export function putRequest(
     request.expiry = expiryAfter(ttlMs, clock.now())
     request.ttlMicros = Math.ceil(ttlMs * 1000)
   } else if (expiry !== undefined) request.expiry = expiryMicros(expiry)
-  if (options.keepExpiry === true) request.keepExpiry = true
+  if (flagOf('keepExpiry', options.keepExpiry)) request.keepExpiry = true
   if (options[EDIT_TIMES] !== undefined) Object.assign(request, options[EDIT_TIMES])
-  if (options.ifAbsent === true) request.ifAbsent = true
+  if (flagOf('ifAbsent', options.ifAbsent)) request.ifAbsent = true
   if (options.merge !== undefined) {
     if (typeof request.value?.json !== 'string')
       throw invalid('only a document can have merge rules')
@@ -264,7 +265,7 @@ export function listRequest(
   { omitValue }: WithoutCall<ListEditOptions>,
 ): wire.ListRequest.$Properties {
   const request = { keyspace, key: keyBytes(key), elements: encodeElements(elements, key) }
-  return omitValue === true ? { ...request, omitValue } : request
+  return flagOf('omitValue', omitValue) ? { ...request, omitValue: true } : request
 }
 
 export function encodeOperation(

@@ -1,7 +1,7 @@
 /** Objects as JavaScript callers pass them, without a type checker. */
 import assert from 'node:assert/strict'
-import sinon from 'sinon'
-import type { Client } from '../../../../src/client/api/client.ts'
+import { OfflineSession, type Client } from '../../../../src/client/api/client.ts'
+import { connect, connectAdmin } from '../../../../src/client/api/connection/connect.ts'
 import { changeSettings } from '../../../../src/server/services/admin/settings.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
@@ -17,7 +17,6 @@ describe('client: arguments', () => {
     sdk = new RigSdk(cluster)
     kv = await sdk.connect('ada')
   })
-  afterEach(() => sinon.restore())
 
   it('reject a context that went through JSON, instead of overwriting', async () => {
     await cluster.waitFor(kv.put('json', 'one'))
@@ -96,30 +95,90 @@ describe('client: arguments', () => {
     assert.equal(error.code, 'INVALID_ARGUMENT')
   })
 
-  it('reject a cursor in a scan, except with the options of release 0.8', async () => {
-    const warn = sinon.stub(process, 'emitWarning')
-    const first = (options: object) => kv.scan({ prefix: '{c}', ...options }).next()
-    await cluster.waitFor(kv.put('{c}:a', 'v'))
-    for (const options of [{ order: 'key' }, { after: '{c}' }, { reverse: true }]) {
-      const error = await sdk.errorOf(first({ ...options, cursor: 'AQ' }))
-      assert.equal(error.code, 'INVALID_ARGUMENT')
-      assert.match(error.message, /use scanPage/)
-      assert.equal((await cluster.waitFor(first({ ...options, cursor: undefined }))).done, false)
+  it('reject unknown options, and anything else in their place, in every call', async () => {
+    const key = '{o}:a'
+    const docs = await cluster.waitFor(kv.defineCollection('docs', { prefix: '{o}:' }))
+    const { context, timestamp } = await cluster.waitFor(kv.put(key, { n: 1 }))
+    const session = kv.offlineSession()
+    const calls: ((options: never) => unknown)[] = [
+      (o) => kv.get(key, o),
+      (o) => kv.read(key, o),
+      (o) => kv.getJson(key, o),
+      (o) => kv.getMany([key], o),
+      (o) => kv.scan(o),
+      (o) => kv.scanPage(o),
+      (o) => kv.history(key, o),
+      (o) => kv.conflicts(key, o),
+      (o) => kv.watch(o),
+      (o) => kv.put(key, 'v', o),
+      (o) => kv.update(key, () => 'v', o),
+      (o) => kv.mergePatch(key, { n: 2 }, o),
+      (o) => kv.delete(key, o),
+      (o) => kv.deleteRange(o),
+      (o) => kv.deletePrefix('{o}', o),
+      (o) => kv.increment('{o}:n', 1, o),
+      (o) => kv.listAppend('{o}:l', ['x'], o),
+      (o) => kv.batchPut([{ key, value: 'v' }], o),
+      (o) => kv.batchPut([{ key, value: 'v' }, o]),
+      (o) => kv.transactOnce({ then: [{ op: 'delete', key }] }, o),
+      (o) => kv.transact((tx) => tx.delete(key), o),
+      (o) => kv.transact((tx) => tx.delete(key, o)),
+      (o) => kv.transact((tx) => tx.put(key, 'v', o)),
+      (o) => kv.transact((tx) => tx.get(key, o)),
+      (o) => kv.transact((tx) => tx.scan(o)),
+      (o) => docs.get('a', o),
+      (o) => docs.put('a', { n: 2 }, o),
+      (o) => docs.patch('a', { n: 2 }, o),
+      (o) => docs.delete('a', o),
+      (o) => docs.list(o),
+      (o) => kv.offlineSession(o),
+      (o) => OfflineSession.import(session.export(), o),
+      (o) => session.put(key, 'v', o),
+      (o) => session.fetch(kv, [key], o),
+      (o) => session.takeTheirs(kv, [key], o),
+      (o) => session.redo(kv, [key], o),
+      (o) => session.commit(kv, o),
+      (o) => connect(['127.0.0.1:1'], o),
+      (o) => connectAdmin(['127.0.0.1:1'], o),
+      (o) => connectAdmin(['127.0.0.1:1'], { tls: o }),
+    ]
+    const instances = [context, new Date(0), new Map(), Promise.resolve({}), [], () => ({})]
+    for (const call of calls) {
+      const failure = (options: unknown) =>
+        sdk.errorOf(Promise.resolve().then(() => call(options as never)))
+      const { message: unknown } = await failure({ keySpace: 'x' })
+      assert.match(unknown, /"keySpace" is not a key/, `${String(call)}: ${unknown}`)
+      for (const options of [null, 600, true, 'other', '', ...instances]) {
+        const { code, message } = await failure(options)
+        assert.equal(code, 'INVALID_ARGUMENT', String(call))
+        assert.match(message, /must be an object, not/, String(call))
+      }
     }
-    assert.equal(warn.callCount, 0)
-    for (const options of [{}, { reverse: false }, { reverse: true, partitionOf: '{c}' }])
-      assert.equal((await cluster.waitFor(first({ ...options, cursor: 'AQ' }))).done, false)
-    assert.match(String(warn.firstCall.args[0]), /"cursor" is not a key/)
+    const { rows } = await cluster.waitFor(kv.scanPage({ prefix: '{o}' }))
+    assert.deepEqual(
+      rows.map((row) => [row.key, row.timestamp]),
+      [[key, timestamp]],
+    )
   })
 
-  it('warn once about an unknown option, and continue', async () => {
-    const warn = sinon.stub(process, 'emitWarning')
-    for (const value of ['one', 'two']) {
-      await cluster.waitFor(kv.put('w', value, { timeout: 5, unset: undefined } as never))
-    }
-    assert.equal(await cluster.waitFor(kv.getString('w')), 'two')
-    assert.equal(warn.callCount, 1)
-    assert.match(String(warn.firstCall.args[0]), /"timeout" .* did you mean "timeoutMs"/)
+  it('reject an option that the call would not follow', async () => {
+    const cases: [() => unknown, RegExp][] = [
+      [() => kv.put('w', 'v', { ttl: 5 } as never), /did you mean "ttlMs"/],
+      [() => kv.put('w', 'v', { ifNotExists: true } as never), /did you mean "ifAbsent"/],
+      [() => kv.put('w', 'v', { ifAbsent: 1 } as never), /true or false/],
+      [() => kv.put('w', 'v', AbortSignal.abort() as never), /\{ signal \}/],
+      [() => kv.deleteRange({ partitionOf: 'w', start: 'a', ned: 'b' } as never), /"end"/],
+      [() => kv.scan({ cursor: 'AQ' } as never), /"cursor" is not a key/],
+      [() => kv.scan({ limit: 1.5 }).next(), /must be an integer/],
+      [() => kv.scan({ limit: '2' } as never).next(), /must be an integer/],
+      [() => kv.transact(() => 0, { consistency: 'stale' } as never), /"strict" or "snapshot"/],
+      [() => kv.transact((tx) => tx.increment('w', 1, { by: 5 } as never)), /as an argument/],
+      [() => kv.transact((tx) => tx.put('w', 'v', { timeoutMs: 5 } as never)), /"timeoutMs"/],
+      [() => kv.transact((tx) => tx.get('w', { timeoutMs: 5 } as never)), /"timeoutMs"/],
+    ]
+    for (const [call, message] of cases)
+      assert.match((await sdk.errorOf(Promise.resolve().then(call))).message, message)
+    assert.equal(await cluster.waitFor(kv.get('w', { unset: undefined } as never)), undefined)
   })
 
   it('treat a key of a compare that is undefined as absent', async () => {
@@ -131,19 +190,6 @@ describe('client: arguments', () => {
       const { succeeded } = await cluster.waitFor(kv.transactOnce({ compare, then } as never))
       assert.equal(succeeded, true)
     }
-  })
-
-  it('may share the options of a call with the steps of a transaction', async () => {
-    const warn = sinon.stub(process, 'emitWarning')
-    const options = { keyspace: 'default', timeoutMs: 5000, signal: new AbortController().signal }
-    const run = kv.transact(async (tx) => {
-      await tx.get('s', options)
-      await tx.scan({ ...options, partitionOf: 's' })
-      tx.put('s', 'v', options)
-    })
-    await cluster.waitFor(run)
-    assert.equal(await cluster.waitFor(kv.getString('s')), 'v')
-    assert.match(String(warn.firstCall.args[0]), /"timeoutMs" is not a key/)
   })
 
   it('name the limit of a TTL', async () => {
