@@ -286,6 +286,24 @@ export const ERROR_TABLE = {
     5,
     'a node is still building the index that the query needs: retry, or wait for the build',
   ),
+  ALREADY_STORED: row(
+    34,
+    ALREADY_EXISTS,
+    409,
+    'no',
+    1,
+    'an earlier commit has stored one of these offline edits, so nothing was written: read the ' +
+      'receipts and send the other edits, as the SDK does',
+  ),
+  RECEIPT_EXPIRED: row(
+    35,
+    FAILED_PRECONDITION,
+    410,
+    'no',
+    1,
+    'an offline edit is too old to tell whether an earlier commit has stored it, so nothing was ' +
+      'written: discard the edit, or force a redo',
+  ),
   INTERNAL: row(
     29,
     INTERNAL,

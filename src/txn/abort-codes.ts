@@ -21,6 +21,8 @@ export const ABORT_CODES = [
   'CLOCK_AHEAD',
   'PATCH_FAILED',
   'NOT_FOUND',
+  'ALREADY_STORED',
+  'RECEIPT_EXPIRED',
 ] as const satisfies readonly ErrorCode[]
 
 export type AbortCode = (typeof ABORT_CODES)[number]

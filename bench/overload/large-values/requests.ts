@@ -154,6 +154,7 @@ const REQUESTS: Record<Kind, readonly (Pick<Action, 'name'> & Partial<Action> & 
   acknowledge: [],
   renew: [],
   release: [],
+  receipts: [],
 }
 
 export const REQUEST_ACTIONS: readonly RequestAction[] = Object.values(REQUESTS)

@@ -24,6 +24,7 @@ import { REQUESTS } from './access/request-table.ts'
 import { GatewayContext, MAP_PROPAGATION_MS, type GatewayOptions } from './shared/context.ts'
 import { GatewayConflicts } from './read/conflicts.ts'
 import { readHistory } from './read/history.ts'
+import { readReceipts } from './read/receipts.ts'
 import { readListRange } from './lists/list-reads.ts'
 import { ListWaits } from './lists/list-waits.ts'
 import { MeteredRequest, type RequestObserver } from './metered-request.ts'
@@ -378,6 +379,7 @@ function handlersOf(
     release: reservations.release.bind(reservations),
     conflicts: conflicts.read.bind(conflicts),
     history: (from, request, body) => readHistory(context, from, request, body),
+    receipts: (from, request, body) => readReceipts(context, from, request, body),
     watch: watches.poll.bind(watches),
   }
 }

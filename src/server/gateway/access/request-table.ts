@@ -86,6 +86,13 @@ export const REQUESTS: {
   },
   conflicts: { metric: 'conflicts', firstKey: ownKey, authorize: checkRead },
   history: { metric: 'history', firstKey: ownKey, authorize: checkRead },
+  receipts: {
+    metric: 'batch_get',
+    firstKey: ({ keyspace, ids }) => ({ keyspace: keyspace ?? '', key: ids?.[0]?.key ?? null }),
+    authorize: (authorizer, { keyspace, ids }) => {
+      for (const { key } of ids ?? []) authorizer.readOrWrite(keyspace, key)
+    },
+  },
   listWait: { metric: 'list_wait', firstKey: ownKey, authorize: checkRead },
   // The response reveals the number of keys.
   deleteRange: {
@@ -221,9 +228,9 @@ function checkEdit(authorizer: Authorizer, { keyspace, key }: KeyRef): void {
 }
 
 function checkOverwrite(authorizer: Authorizer, write: Overwrite): void {
-  const { keyspace, key, context, ownDots, ifAbsent } = write
+  const { keyspace, key, context, ownDots, ifAbsent, offline } = write
   authorizer.key('write', keyspace, key)
-  const isBlindWrite = !context?.length && !ownDots?.length && ifAbsent !== true
+  const isBlindWrite = !context?.length && !ownDots?.length && ifAbsent !== true && !offline
   if (!isBlindWrite) authorizer.key('read', keyspace, key)
 }
 

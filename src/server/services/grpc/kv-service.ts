@@ -76,6 +76,7 @@ export const METHODS = {
   ReleaseReservation: ['release', 'reservation'],
   Conflicts: ['conflicts', 'conflicts'],
   History: ['history', 'history'],
+  Receipts: ['receipts', 'receipts'],
 } as const satisfies Record<string, Bodies>
 
 /** The implementation to add to a server together with `KV_SERVICE`. */
@@ -287,6 +288,7 @@ const RESPONSE_TYPES: Readonly<Record<ResponseBody, unknown>> = {
   reservation: wire.ReservationResponse,
   conflicts: wire.ConflictsResponse,
   history: wire.HistoryResponse,
+  receipts: wire.ReceiptsResponse,
   rangeDeleted: wire.DeleteRangeResponse,
   watch: wire.WatchResponse,
   listRange: wire.ListRangeResponse,

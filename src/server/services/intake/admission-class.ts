@@ -16,6 +16,7 @@ const READS = new Set<Body | 'admin'>([
   'countPartition',
   'conflicts',
   'history',
+  'receipts',
   'watch',
   'listWait',
   'begin',

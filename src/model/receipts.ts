@@ -1,0 +1,28 @@
+/**
+ * Where receipts live. A receipt says which offline edits of one key by one writer are stored
+ * (docs/internals/versions.md "Offline edits").
+ *
+ * Each keyspace has a companion keyspace for its receipts, whose id has the highest bit set. It has
+ * no name, so no request reaches it, and it follows the rules of its owner. A receipt is an
+ * ordinary version there, under the writer followed by the key, with a TTL. It has the token of its
+ * key (token.ts), so both are always in one shard.
+ */
+import { keyspaceId, type Key, type KeyspaceId } from '../base/ids.ts'
+
+/** The length of a writer's id, in bytes. */
+export const WRITER_BYTES = 16
+
+/** For how long a receipt is kept, in microseconds: 90 days. Changing it changes the evaluation. */
+export const RECEIPT_LIFETIME_MICROS = 90 * 24 * 3600 * 1e6
+
+const FIRST_COMPANION = 2 ** 31
+
+/** The keyspace that holds the receipts of this one. */
+export function companionOf(keyspace: KeyspaceId): KeyspaceId {
+  return keyspaceId(keyspace + FIRST_COMPANION)
+}
+
+/** @param writer its bytes as Latin-1 */
+export function receiptKey(key: Key, writer: string): Key {
+  return (writer + key) as Key
+}

@@ -1,0 +1,46 @@
+/** Reads the receipts of offline edits, which are rows of a companion keyspace. */
+import { invalid } from '../../../base/errors.ts'
+import { requireFeature } from '../../../base/features.ts'
+import { timestamp } from '../../../base/ids.ts'
+import { companionOf, receiptKey } from '../../../model/receipts.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import { encodeOutcome } from '../../../net/wire/conflict-codec.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { BATCH_MAX } from '../../../net/wire/request-bounds.ts'
+import { keyOf, keyspaceOf } from '../../../net/wire/request-context.ts'
+import type { ReadRow } from '../../../shard/messages/request.ts'
+import { readReceipt } from '../../../versions/receipt.ts'
+import { decodeWriter } from '../codec/offline-codec.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import { readSnapshot } from './read-snapshot.ts'
+
+export function readReceipts(
+  context: GatewayContext,
+  from: Requester,
+  request: wire.Request,
+  body: wire.ReceiptsRequest.$Properties,
+): void {
+  const { cluster } = context
+  requireFeature(cluster.view, 'offlineReceipts', 'a read of receipts')
+  const keyspace = companionOf(keyspaceOf(cluster, body.keyspace).id)
+  const ids = body.ids ?? []
+  if (ids.length > BATCH_MAX)
+    throw invalid(`${ids.length} receipts, more than the limit of ${BATCH_MAX} for one request`)
+  const keys = ids.map(({ key, writer }) => receiptKey(keyOf(cluster, key), decodeWriter(writer)))
+  const at = timestamp(body.at ?? 0)
+  context.checkReadTime(at)
+  const read = { kind: 'get', keyspace, keys, at, anyReplica: false } as const
+  readSnapshot(context, read, context.deadlineOf(request), (snapshot) => {
+    if ('error' in snapshot) context.respondError(from, request.id, snapshot.error)
+    else {
+      const receipts = { receipts: snapshot.rows.map(encodeReceipt), readAt: snapshot.readAt }
+      from.respond(request.id, { receipts })
+    }
+  })
+}
+
+function encodeReceipt({ value, timestamp: at }: ReadRow): wire.Receipt.$Properties {
+  if (value === undefined) return {}
+  const { sequence, outcome } = readReceipt(value)
+  return { sequence, timestamp: at, outcome: encodeOutcome(outcome) }
+}
