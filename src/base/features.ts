@@ -102,6 +102,7 @@ export const FEATURES = {
   adoptedMoves: gated(14, 'plans that adopt running moves, and drains that start together'),
   intendedMerges: applied(15, 'conflicts for puts of integers and for ambiguous edits of lists'),
   pairedContexts: applied(15, 'contexts that vouch only for a value that their holder knows'),
+  droppedUsers: gated(15, "refusing a dropped user's certificates for the next user of that name"),
   offlineReceipts: applied(15, 'receipts of offline edits'),
 }
 

@@ -64,12 +64,26 @@ export interface BackupAccess {
     readonly roles: readonly string[]
     /** A scrypt hash and its salt. Absent if the user authenticates only by certificate. */
     readonly password?: { readonly salt: string; readonly hash: string } | undefined
+    /** Timestamp. Certificates from before it belong to an earlier user of this name. */
+    readonly certificatesFrom?: number | undefined
   }[]
   readonly roles: readonly {
     readonly name: string
     /** `prefix` has one Latin-1 character per byte. */
     readonly grants: readonly { right: string; keyspace?: string; prefix?: string }[]
   }[]
+  /** The timestamp of the last drop of each user name. */
+  readonly dropped?: readonly { readonly name: string; readonly at: number }[] | undefined
+  /** Absent if the backup does not record revocations. */
+  readonly revoked?: readonly BackupRevocation[] | undefined
+}
+
+export interface BackupRevocation {
+  readonly serial: string
+  readonly fingerprint?: string | undefined
+  readonly name: string
+  /** Timestamp of the certificate's expiry. */
+  readonly until: number
 }
 
 export interface BackupMetadata {

@@ -62,6 +62,11 @@ export function readToken(
   return { cluster, ...claims, key: key.id }
 }
 
+/** The user that a token names, without verifying it. Throws `UNAUTHENTICATED` for other text. */
+export function claimedUser(token: string): string {
+  return String(fieldsOf(token.split('.')[1] ?? '')[1])
+}
+
 function fieldsOf(body: string): readonly unknown[] {
   try {
     const fields: unknown = JSON.parse(Buffer.from(body, 'base64url').toString('utf8'))

@@ -9,7 +9,7 @@ import * as x509 from '@peculiar/x509'
 import { invalid } from '../base/errors.ts'
 import { NODE_NAME } from '../base/user-name.ts'
 import { importSigningKey } from './signing-key.ts'
-import { checkUser } from './subject.ts'
+import { checkUser, NAME_QUALIFIER } from './subject.ts'
 
 /** A certificate and its private key, as PEM. */
 export interface Pair {
@@ -66,8 +66,9 @@ export async function issue(
   const issuer = new x509.X509Certificate(authority.certificate)
   const keys = await newKeys()
   const { notBefore, notAfter } = validity(period)
+  const issued = { [NAME_QUALIFIER]: [`issued ${Math.floor(period.nowMs)}`] }
   const certificate = await x509.X509CertificateGenerator.create({
-    subject: [{ CN: [commonName(subject)] }],
+    subject: [{ CN: [commonName(subject)] }, ...('user' in subject ? [issued] : [])],
     issuer: issuer.subjectName,
     notBefore,
     notAfter: notAfter > issuer.notAfter ? issuer.notAfter : notAfter,

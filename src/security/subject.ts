@@ -21,6 +21,20 @@ export function expiryOf(certificate: PeerCertificate): number {
   return Date.parse(certificate.valid_to)
 }
 
+/** The OID of `dnQualifier`, the subject attribute that tells apart holders of the same name. */
+export const NAME_QUALIFIER = '2.5.4.46'
+
+/**
+ * When the certificate was issued, in milliseconds since 1970. `issue` backdates the validity, and
+ * states the true time as the name qualifier.
+ */
+export function issueTimeOf({ subject, valid_from }: PeerCertificate): number {
+  const stated = /^issued (\d{13})$/.exec(
+    String((subject as Record<string, unknown> | undefined)?.['dnQualifier']),
+  )
+  return stated === null ? Date.parse(valid_from) : Number(stated[1])
+}
+
 /** Undefined if the certificate has no subject, no common name, or several. */
 export function peerNameOf(certificate: Partial<PeerCertificate> | undefined): string | undefined {
   const name: unknown = certificate?.subject?.CN

@@ -7,7 +7,6 @@ import { RingKvError } from '../../src/base/errors.ts'
 import { timestamp } from '../../src/base/ids.ts'
 import { buildProgram as buildDeploy } from '../../src/cli/deploy/program.ts'
 import { deployHints } from '../../src/cli/deploy/session.ts'
-import { configuredUser } from '../../src/cli/kvctl/security/configured-user.ts'
 import { describeError } from '../../src/cli/kvctl/output/describe-error.ts'
 import { findingsOf } from '../../src/doctor/diagnose.ts'
 import { printFindings } from '../../src/cli/kvctl/diagnostics/doctor-command.ts'
@@ -18,7 +17,6 @@ import { Output } from '../../src/cli/kvctl/output/output.ts'
 import { printPlanned } from '../../src/cli/kvctl/tasks/planned.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
 import { outcomeUnknown } from '../../src/client/wire/errors.ts'
-import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import { NODES, SHARDS, STATUS } from './admin-fixture.ts'
 
 const CONTEXT = {
@@ -115,26 +113,13 @@ describe('commands that are printed for copying', () => {
     }
   })
 
-  it('resolve names the user, who may have come from the environment', async () => {
-    const sandbox = new CertificateSandbox()
-    try {
-      await sandbox.store().createAuthority('test', DAY_MS)
-      await sandbox.store().create({ user: 'ada' }, DAY_MS)
-      const { ca, certificate, key } = sandbox.files('client-ada')
-      const files = { RINGKV_TLS_CA: ca, RINGKV_TLS_CERT: certificate, RINGKV_TLS_KEY: key }
-      const cases: [Record<string, string>, string | undefined][] = [
-        [files, 'ada'],
-        [{ ...files, RINGKV_USER: 'bob', RINGKV_PASSWORD: 'secret' }, 'bob'],
-        [{ ...files, RINGKV_TOKEN: 'some token' }, undefined],
-        [{ RINGKV_ENDPOINTS: 'a:1' }, undefined],
-      ]
-      for (const [variables, user] of cases) {
-        const text = describeError(unknown(KEYS[0]!), HINTS, await configuredUser({}, variables))
-        const { options } = await parsedWithContext(/find out with: (.*)$/.exec(text)?.[1])
-        assert.equal(options['user'], user)
-      }
-    } finally {
-      sandbox.remove()
+  it('resolve names the user who sent the write', async () => {
+    for (const user of ['ada', undefined]) {
+      const error = outcomeUnknown({ ...unknown(KEYS[0]!).details!, ...(user && { user }) }, 'lost')
+      const { options } = await parsedWithContext(
+        /find out with: (.*)$/.exec(describeError(error, HINTS))?.[1],
+      )
+      assert.equal(options['user'], user)
     }
   })
 

@@ -7,7 +7,7 @@ import { connect } from '../../src/client/api/connection/connect.ts'
 import { until } from '../net/support.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { FakeCluster, outcomeOf, type Behavior } from './fake-cluster.ts'
-import { useGrpcNodes } from './grpc-node.ts'
+import { useGrpcNodes, useLogin } from './grpc-node.ts'
 
 const WRITTEN = { written: { outcome: 1, timestamp: 77 } }
 const ONE_SHOT = { then: [{ op: 'put', key: 'k', value: 'v' }] } as const
@@ -60,6 +60,7 @@ describe('client: close', () => {
 
 describe('client: close over gRPC', () => {
   const { start, closing } = useGrpcNodes()
+  const { secure, login } = useLogin()
 
   it('ends an admin call in flight and closes its socket', async () => {
     const node = await start('own')
@@ -82,10 +83,10 @@ describe('client: close over gRPC', () => {
   })
 
   it('ends the login of connect when its signal is aborted', async () => {
-    const node = await start('own')
+    const node = await start('own', secure)
     node.hangs.add('Login')
     const controller = new AbortController()
-    const options = { user: 'ada', password: 'p', timeoutMs: 60_000, signal: controller.signal }
+    const options = { ...login, timeoutMs: 60_000, signal: controller.signal }
     const connecting = connect([node.address], options)
     await until(() => node.executed.length > 0)
     controller.abort(new Error('stop'))

@@ -11,14 +11,14 @@ import { KV_SERVICE } from '../../src/net/grpc/services.ts'
 import { encodeMessage, wire } from '../../src/net/wire/protobuf.ts'
 import { until } from '../net/support.ts'
 import { FakeTime } from './fake-time.ts'
-import { useGrpcNodes } from './grpc-node.ts'
+import { useGrpcNodes, useLogin } from './grpc-node.ts'
 
 const WRONG_CLUSTER = { code: 'WRONG_CLUSTER' }
-const LOGIN = { user: 'ada', password: 'correct horse' }
 const timeoutMs = 15_000
 
 describe('client: cluster identity', () => {
   const { start, closing } = useGrpcNodes()
+  const { secure, login } = useLogin()
 
   for (const isOld of [false, true]) {
     const release = isOld ? 'an earlier release' : 'this release'
@@ -40,9 +40,9 @@ describe('client: cluster identity', () => {
   }
 
   it('skips a seed of another cluster when clusterId is set', async () => {
-    const [stranger, own] = [await start('other'), await start('own')]
+    const [stranger, own] = [await start('other', secure), await start('own', secure)]
     const seeds = [stranger.address, own.address]
-    const options = { ...LOGIN, clusterId: 'own', timeoutMs }
+    const options = { ...login, clusterId: 'own', timeoutMs }
     const kv = closing(await connect(seeds, options))
     for (let i = 0; i < 4; i++) await kv.put('k', 'v')
     await closing(new AdminClient(seeds, options)).call('DropKeyspace', { name: 'a' })
@@ -51,10 +51,13 @@ describe('client: cluster identity', () => {
   })
 
   it('fails to connect and to log in when no seed belongs to the expected cluster', async () => {
-    const stranger = await start('other')
+    const stranger = await start('other', secure)
     const mismatch = { ...WRONG_CLUSTER, message: /belongs to cluster other, not to own/ }
-    await assert.rejects(connect([stranger.address], { clusterId: 'own' }), mismatch)
-    await assert.rejects(connect([stranger.address], { ...LOGIN, clusterId: 'own' }), mismatch)
+    await assert.rejects(
+      connect([stranger.address], { tls: login.tls, clusterId: 'own' }),
+      mismatch,
+    )
+    await assert.rejects(connect([stranger.address], { ...login, clusterId: 'own' }), mismatch)
     assert.deepEqual(stranger.executed, [])
   })
 

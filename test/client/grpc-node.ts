@@ -9,10 +9,13 @@ import { SERVER_OPTIONS } from '../../src/net/grpc/channel.ts'
 import { clusterIdInterceptor } from '../../src/net/grpc/cluster-id.ts'
 import { http2ServersOf } from '../../src/net/grpc/grpc-internals.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../src/net/grpc/services.ts'
+import { TlsServerCredentials } from '../../src/net/grpc/tls.ts'
+import { readCredentials } from '../../src/security/credentials.ts'
 import type { SessionHandler } from '../../src/net/session/request-handler.ts'
 import { serveSession } from '../../src/server/services/grpc/session-server.ts'
 import { encodeError, statusOfError } from '../../src/net/wire/error-codec.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
+import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import { serviceOptions, testIntake } from '../server/services/intake/support.ts'
 
 export interface GrpcNodeOptions {
@@ -135,6 +138,21 @@ export class GrpcNode {
       },
     }
   }
+}
+
+/** TLS for the calling `describe`: the options of a node, and those of a client that logs in. */
+export function useLogin() {
+  const sandbox = new CertificateSandbox()
+  const secure = {} as { credentials: ServerCredentials }
+  before(async () => {
+    await sandbox.store().createAuthority('test', DAY_MS)
+    await sandbox.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
+    const material = readCredentials(sandbox.files('node-127.0.0.1'), Date.now())
+    secure.credentials = new TlsServerCredentials(material)
+  })
+  after(() => sandbox.remove())
+  const tls = { ca: sandbox.files('node-127.0.0.1').ca }
+  return { secure, login: { user: 'ada', password: 'correct horse', tls } }
 }
 
 /** Starts nodes and closes clients for the tests of the calling `describe`. */

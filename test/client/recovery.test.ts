@@ -9,9 +9,8 @@ import { until } from '../net/support.ts'
 import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { FakeCluster, outcomeOf } from './fake-cluster.ts'
-import { useGrpcNodes } from './grpc-node.ts'
+import { useGrpcNodes, useLogin } from './grpc-node.ts'
 
-const LOGIN = { user: 'ada', password: 'correct horse' }
 const timeoutMs = 15_000
 
 describe('client: the only seed dies', () => {
@@ -50,11 +49,12 @@ describe('client: the only seed dies', () => {
 
 describe('client: recovery over gRPC', () => {
   const { start, closing } = useGrpcNodes()
+  const { secure, login } = useLogin()
 
   it('logs in again at a node that is not a seed, without failing a call or a watch', async () => {
-    const other = await start('own')
-    const seed = await start('own', { members: [other.address] })
-    const kv = closing(await connect([seed.address], { ...LOGIN, timeoutMs }))
+    const other = await start('own', secure)
+    const seed = await start('own', { ...secure, members: [other.address] })
+    const kv = closing(await connect([seed.address], { ...login, timeoutMs }))
     other.token = 'second'
     other.accepts = ({ token }) => token === 'second'
     seed.kill()
@@ -63,16 +63,16 @@ describe('client: recovery over gRPC', () => {
   })
 
   it('reports UNAUTHENTICATED once the password is rejected', async () => {
-    const node = await start('own')
-    const kv = closing(await connect([node.address], { ...LOGIN, timeoutMs }))
+    const node = await start('own', secure)
+    const kv = closing(await connect([node.address], { ...login, timeoutMs }))
     node.token = undefined
     node.accepts = () => false
     await assert.rejects(kv.put('k', 'v'), { code: 'UNAUTHENTICATED' })
   })
 
   it('retries an admin call with a new token when the old one is invalid', async () => {
-    const node = await start('own')
-    const admin = closing(new AdminClient([node.address], { ...LOGIN, timeoutMs }))
+    const node = await start('own', secure)
+    const admin = closing(new AdminClient([node.address], { ...login, timeoutMs }))
     await admin.call('Status')
     node.token = 'second'
     node.accepts = ({ token }) => token === 'second'

@@ -1,8 +1,9 @@
 /** Tests authentication and role-based access control (RBAC) through kvctl and the SDK. */
 import assert from 'node:assert/strict'
+import { join } from 'node:path'
 import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import type { LoginOptions } from '../../src/client/api/connection/login-options.ts'
-import { RingKv } from '../../src/client/index.ts'
+import { isOutcomeUnknown, RingKv } from '../../src/client/index.ts'
 import { signToken } from '../../src/security/access-token.ts'
 import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import { Child } from './harness/child.ts'
@@ -15,16 +16,16 @@ const PASSWORD = 'correct horse battery'
 describe('users of a secure cluster', () => {
   const certificates = new CertificateSandbox()
   let cluster: Cluster
+  const filesOfCluster = () => ({
+    node: certificates.files('node-127.0.0.1'),
+    client: certificates.files('client-admin'),
+  })
 
   before(async () => {
     await certificates.store().createAuthority('test', 3650 * DAY_MS)
     await certificates.store().create({ hosts: ['127.0.0.1'] }, 365 * DAY_MS)
     for (const user of ['admin', 'ada']) await certificates.store().create({ user }, 365 * DAY_MS)
-    const tls = {
-      node: certificates.files('node-127.0.0.1'),
-      client: certificates.files('client-admin'),
-    }
-    cluster = await Cluster.start({ nodes: 3, shards: 2, tls })
+    cluster = await Cluster.start({ nodes: 3, shards: 2, tls: filesOfCluster() })
   })
 
   after(async () => {
@@ -151,5 +152,74 @@ describe('users of a secure cluster', () => {
       await kvctl('admin', ['user', 'drop', 'admin']),
       /^4: .*no user would have the role root/,
     )
+  })
+
+  it('name themselves in an unknown outcome, which no other user can resolve', async () => {
+    const admin = await cluster.connect()
+    await kvctl('admin', ['user', 'add', 'cy', '--role', 'root', '--password'], `${PASSWORD}\n`)
+    const login = { user: 'cy', password: PASSWORD }
+    const byPassword = await eventually('cy logs in', () => withoutCertificate(login))
+    const { token } = await cluster.node(1).admin.call('Login', login)
+    const senders = [
+      ['admin', admin, byPassword],
+      ['cy', byPassword, admin],
+      ['cy', await withoutCertificate({ token }), admin],
+    ] as const
+    for (const [user, sender, other] of senders) {
+      const details = await eventually('a write is aborted after it was sent', async () => {
+        const abort = new AbortController()
+        setImmediate(() => setImmediate(() => abort.abort()))
+        const result = await sender
+          .put('lost', 'v', { signal: abort.signal })
+          .catch((error: unknown) => error)
+        return isOutcomeUnknown(result) && result.details
+      })
+      assert.equal(details.user, user)
+      await assert.rejects(other.resolve(details), { code: 'PERMISSION_DENIED' })
+      assert.match((await sender.resolve(details)).outcome, /^(committed|aborted)$/)
+    }
+  })
+
+  it('never send a password or a token without TLS', async () => {
+    for (const login of [{ user: 'cy', password: PASSWORD }, { token: 'rkv1.a.b' }]) {
+      const refusal = { code: 'INVALID_ARGUMENT', message: /would be sent unencrypted/ }
+      await assert.rejects(RingKv.connect(cluster.endpoints, login), refusal)
+      await assert.rejects(RingKv.connectAdmin(cluster.endpoints, login), refusal)
+    }
+    for (const args of [['get', 'a:1'], ['status']]) {
+      const child = new Child(kvctlProgram(), [...args, '--endpoints', cluster.endpoints[0]!], {
+        environment: { RINGKV_USER: 'cy', RINGKV_PASSWORD: PASSWORD },
+      })
+      await child.exit()
+      assert.match(child.stderr, /password would be sent unencrypted/)
+    }
+  })
+
+  it('need a new certificate if an earlier user of their name was dropped', async () => {
+    await kvctl('admin', ['user', 'drop', 'ada'])
+    await kvctl('admin', ['user', 'add', 'ada', '--role', 'root'])
+    await eventually('the old certificate is refused', async () =>
+      /before an earlier user "ada" was dropped/.test(await kvctl('ada', ['get', 'a:1'])),
+    )
+    await certificates.store().renew(['client-ada.crt'], DAY_MS)
+    await eventually('ada reads', async () => (await kvctl('ada', ['get', 'a:1'])) === 'v\n')
+  })
+
+  it('stay locked out by a revocation after a restore, even to an earlier moment', async () => {
+    const repository = join(certificates.directory, 'repository')
+    await kvctl('admin', ['backup', 'create', repository])
+    const at = /\d{4}-\d\d-\d\dT[\d:.]+Z/.exec(
+      await kvctl('admin', ['restore', repository, '--plan', '--replace', '-o', 'json']),
+    )![0]
+    await kvctl('admin', ['cert', 'revoke', certificates.files('client-ada').certificate])
+    await kvctl('admin', ['backup', 'create', repository])
+    await cluster.destroy()
+
+    cluster = await Cluster.start({ nodes: 1, shards: 1, tls: filesOfCluster() })
+    const restored = await kvctl('admin', ['restore', repository, '--with-users', '--at', at])
+    assert.match(restored, /users.*ada/)
+    assert.equal(await kvctl('admin', ['get', 'a:1']), 'v\n')
+    assert.match(await kvctl('ada', ['get', 'a:1']), /^\d+: /)
+    assert.match(await kvctl('admin', ['cert', 'revoked']), /ada/)
   })
 })

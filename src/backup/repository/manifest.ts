@@ -56,10 +56,19 @@ const KEYSPACE = z.object({
 /** Users and roles pass through unchanged: the cluster validates them when they are restored. */
 const NAMED = z.array(z.looseObject({ name: z.string() }))
 
+const REVOCATION = z.object({
+  serial: z.string(),
+  fingerprint: z.string().optional(),
+  name: z.string(),
+  until: COUNT,
+})
+
 const CLUSTER_STATE = z.object({
   at: COUNT,
   settings: z.record(z.string(), z.number()),
-  access: z.looseObject({ users: NAMED, roles: NAMED }).optional(),
+  access: z
+    .looseObject({ users: NAMED, roles: NAMED, revoked: z.array(REVOCATION).readonly().optional() })
+    .optional(),
 })
 
 export const MANIFEST_SCHEMA = z

@@ -1,4 +1,5 @@
 /** Finds the metadata and the data files that make up one moment of a repository. */
+import type { BackupRevocation } from '../../model/backup-metadata.ts'
 import { describeTime } from '../../versions/describe.ts'
 import { BackupError, damagedFile } from '../errors.ts'
 import type { Catalog } from '../repository/catalog.ts'
@@ -38,6 +39,8 @@ export interface Moment {
   readonly at: number
   readonly sources: readonly KeyspaceSource[]
   readonly cluster: ClusterState
+  /** Those of the whole repository: a certificate that was revoked later must not work again. */
+  readonly revoked: readonly BackupRevocation[]
   /** The greatest cluster version that the moment's manifests record; 0 = none. */
   readonly clusterVersion: number
   /** The greatest keyspace id in the whole repository. */
@@ -72,6 +75,7 @@ export function findMoment(
     at: time,
     sources,
     cluster: stateAt(last.cluster, time),
+    revoked: revocationsIn(readable),
     clusterVersion: chain.reduce((max, { clusterVersion = 0 }) => Math.max(max, clusterVersion), 0),
     lastKeyspaceId: readable.reduce((max, { lastKeyspaceId }) => Math.max(max, lastKeyspaceId), 0),
   }
@@ -79,6 +83,13 @@ export function findMoment(
 
 export function filesOfSource({ copy, changes }: KeyspaceSource): DataFile[] {
   return [copy, ...changes].flatMap(({ files }) => files)
+}
+
+function revocationsIn(manifests: readonly Manifest[]): BackupRevocation[] {
+  const all = manifests.flatMap(({ cluster }) =>
+    cluster.flatMap(({ access }) => access?.revoked ?? []),
+  )
+  return [...new Map(all.map((it) => [`${it.serial}/${it.fingerprint ?? ''}`, it])).values()]
 }
 
 function select(

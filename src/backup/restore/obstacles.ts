@@ -69,6 +69,12 @@ export function warningsOf(
   imports: readonly Import[],
 ): string[] {
   const warnings: string[] = []
+  const { access } = plan.moment.cluster
+  if (request.withUsers && access !== undefined && access.revoked === undefined) {
+    warnings.push(
+      'this backup does not record revoked certificates, so they would work again under the same CA: revoke them with "kvctl cert revoke" before you restore the users',
+    )
+  }
   if (plan.keyspaces.some(({ isResumed }) => isResumed)) {
     warnings.push(
       `resuming the interrupted restore to ${describeTime(plan.moment.at)}; "kvctl restore --abort" discards it`,

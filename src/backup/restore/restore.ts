@@ -1,4 +1,5 @@
 /** Executes a restore plan. Nothing becomes visible until every keyspace is loaded and verified. */
+import { hasCode } from '../../base/errors.ts'
 import type { BackupAccess } from '../../model/backup-metadata.ts'
 import type { ImportInfo } from '../../client/api/admin/backup-client.ts'
 import type { RowTotals } from '../../versions/row-block.ts'
@@ -41,8 +42,11 @@ export async function restore(
   const { client } = target
   const { runtime, progress, workers, checkpointBytes = FILE_BYTES } = options
   refuse(plan.obstacles)
-  // Finds a missing permission before the load instead of after it.
-  if (options.withUsers) await client.importAccess({ users: [], roles: [] })
+  if (options.withUsers) {
+    // Finds a missing permission before the load instead of after it.
+    await client.importAccess({ users: [], roles: [] })
+    await restoreRevocations(target, plan)
+  }
   // Before the load, because nodes of releases before 0.8 apply the size limits to imports.
   if (options.withSettings && Object.keys(plan.settings).length > 0) {
     await target.changeSettings(plan.settings)
@@ -157,4 +161,25 @@ async function load(
 
 function describe({ rows, checksum }: RowTotals): string {
   return `${rows} rows with checksum ${checksum}`
+}
+
+/** Comes before the users, so that a revoked certificate never works in between. */
+async function restoreRevocations({ client }: Target, { moment, now }: RestorePlan): Promise<void> {
+  // `ofUser` keeps the tokens valid: a node that was revoked never had today's signing keys.
+  const certificates = moment.revoked
+    .filter(({ until }) => until > now)
+    .map(({ serial, fingerprint = '', name, until }) => ({
+      serial,
+      fingerprint,
+      name,
+      endsAt: until,
+      ofUser: true,
+    }))
+  if (certificates.length === 0) return
+  await client.call('RevokeCertificates', { certificates }).catch((error: unknown) => {
+    if (!hasCode(error, 'CONFLICT')) throw error
+    refuse([
+      'the backup revokes your certificate or that of a node: replace it first (kvctl cert renew)',
+    ])
+  })
 }

@@ -40,7 +40,11 @@ export function manifestOf(repository: Repository, metadata: BackupMetadata): Ma
   const list = metadata.keyspaces
     .filter((it) => isSelected(repository, it))
     .map((it) => keyspaceOf(it, it.collections))
-  const accessCopy = access && { users: [...access.users], roles: [...access.roles] }
+  const accessCopy = access && {
+    ...access,
+    users: [...access.users],
+    roles: [...access.roles],
+  }
   return {
     from: at,
     to: at,

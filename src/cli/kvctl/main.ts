@@ -2,7 +2,6 @@
 import type { Command } from 'commander'
 import { VERSION } from '../../base/version.ts'
 import { prompt } from './common/prompt.ts'
-import { configuredUser } from './security/configured-user.ts'
 import { reportFailure } from './common/failure.ts'
 import { kvctlHints } from './common/hints.ts'
 import { buildProgram } from './program.ts'
@@ -36,11 +35,7 @@ export async function main(): Promise<void> {
     checkArguments(process.argv)
     await program.parseAsync()
   } catch (error) {
-    await reportFailure(
-      error,
-      kvctlHints(program.opts()),
-      await configuredUser(program.opts(), process.env),
-    )
+    await reportFailure(error, kvctlHints(program.opts()))
   }
 
   // Exit explicitly, since a connection to a hung node would keep the process alive. Flush the

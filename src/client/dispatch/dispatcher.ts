@@ -84,6 +84,8 @@ export interface DispatcherOptions extends Omit<PoolOptions, 'hello'> {
   /** Extrapolates cluster time between readings. Default: `clock`. */
   readonly elapsed?: Pick<Clock, 'monotonicMs'>
   readonly actor: string
+  /** The authenticated user, to whom a secure cluster binds the operation ids. */
+  readonly user?: string | undefined
   /** 16 random bytes. */
   readonly clientId: Uint8Array
   /** The cluster that `openSession` is restricted to. */
@@ -576,7 +578,8 @@ export class Dispatcher implements CallOwner {
     const keys = call.keys ?? [{ keyspace: call.keyspace, key: keyBytes(call.key) }]
     this.ids.markUnknown(header.id)
     const { clusterId } = this
-    const operation = clusterId === undefined ? { id, keys } : { id, keys, clusterId }
+    const { user } = this.options
+    const operation = { id, keys, ...(clusterId && { clusterId }), ...(user && { user }) }
     this.finish(call, outcomeUnknown(operation, why), undefined)
   }
 

@@ -44,6 +44,8 @@ export interface UnresolvedOperation {
    * Id of the cluster that the operation was sent to, if known. Only that cluster can resolve it.
    */
   readonly clusterId?: string
+  /** In a secure cluster, the user who sent the operation. Only that user can resolve it. */
+  readonly user?: string
   /** Set if the operation was a pop, so that `resolve` returns the elements that it took. */
   readonly pop?: { readonly from: 'front' | 'back'; readonly count: number }
   /**

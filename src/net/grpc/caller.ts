@@ -5,7 +5,7 @@
 import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js'
 import type { RingKvError } from '../../base/errors.ts'
 import type { CertificateId } from '../../security/certificate-id.ts'
-import { expiryOf, peerNameOf } from '../../security/subject.ts'
+import { expiryOf, issueTimeOf, peerNameOf } from '../../security/subject.ts'
 import { verifiedPeerOf, type VerifiedPeer } from './verified-peer.ts'
 
 export interface CallerCredentials {
@@ -14,6 +14,8 @@ export interface CallerCredentials {
   /** Expiry of the certificate, in milliseconds since 1970. */
   readonly untilMs: number
   readonly certificateId?: CertificateId | undefined
+  /** When the certificate was issued, in milliseconds since 1970. */
+  readonly issuedMs?: number | undefined
   /** Empty = none. */
   readonly token: string
 }
@@ -26,6 +28,8 @@ export interface Identity {
   readonly untilMs: number
   /** Undefined if the caller used a token. */
   readonly certificateId?: CertificateId | undefined
+  /** When the certificate was issued, in milliseconds since 1970. */
+  readonly issuedMs?: number | undefined
   /**
    * Identifies the password for which the token was issued; undefined if the caller used a
    * certificate.
@@ -64,6 +68,7 @@ export function credentialsFrom(
     certificate: peerNameOf(peer?.certificate),
     untilMs: peer === undefined ? 0 : expiryOf(peer.certificate),
     certificateId: peer?.id,
+    issuedMs: peer && issueTimeOf(peer.certificate),
     token: BEARER_TOKEN.exec(authorization)?.[1] ?? '',
   }
 }

@@ -10,6 +10,7 @@ import {
   USERS_MAX,
   type AccessChange,
   type AccessRules,
+  type DroppedUser,
   type Grant,
   type Role,
   type User,
@@ -111,8 +112,14 @@ function changed(
     }
     case 'add-user':
       return addUser(rules, change)
-    case 'drop-user':
-      return withUser(rules, change.name, () => undefined)
+    case 'drop-user': {
+      const { name, at } = change
+      return withUser(
+        withDrops(rules, at === undefined ? [] : [{ name, at }]),
+        name,
+        () => undefined,
+      )
+    }
     case 'set-password':
       return setPassword(rules, change)
     case 'change-user':
@@ -140,19 +147,27 @@ function importAccess(rules: AccessRules, change: Change<'import'>, by: string |
   const roles = new Map(rules.roles.map((role) => [role.name, role]))
   for (const { name, grants } of change.roles) roles.set(name, { name, grants: distinct(grants) })
   const users = new Map(rules.users.map((user) => [user.name, user]))
-  for (const { name, roles: names, password: hashed } of change.users) {
+  for (const { name, roles: names, password: hashed, certificatesFrom = 0 } of change.users) {
     if (name === by) continue
     const missing = names.find((role) => role !== ROOT && !roles.has(role))
     if (missing !== undefined) return unknownRole(missing)
     const known = users.get(name)
     const password = hashed && { salt: hashed.salt, hash: hashed.hash }
     const since = known && isSame(known.password, password) ? known.since : rules.revision + 1
-    users.set(name, { name, roles: namesOf(names), password, since })
+    const user = { name, roles: namesOf(names), password, since }
+    users.set(
+      name,
+      withCertificatesFrom(user, Math.max(certificatesFrom, known?.certificatesFrom ?? 0)),
+    )
   }
   if (users.size > USERS_MAX || roles.size > ROLES_MAX) {
     return reject('CONFLICT', `a cluster has at most ${USERS_MAX} users and ${ROLES_MAX} roles`)
   }
-  const next = { ...rules, users: byName([...users.values()]), roles: byName([...roles.values()]) }
+  const next = {
+    ...withDrops(rules, change.dropped ?? []),
+    users: byName([...users.values()]),
+    roles: byName([...roles.values()]),
+  }
   return isSame(next, rules) ? rules : next
 }
 
@@ -169,7 +184,26 @@ function addUser(rules: AccessRules, { name, roles, password }: Change<'add-user
   const missing = wanted.find((role) => !hasRole(rules, role))
   if (missing !== undefined) return unknownRole(missing)
   const user: User = { name, roles: wanted, password, since: rules.revision + 1 }
-  return { ...rules, users: byName([...rules.users, user]) }
+  const added = withCertificatesFrom(user, lastDropOf(rules, name))
+  return { ...rules, users: byName([...rules.users, added]) }
+}
+
+function withDrops(rules: AccessRules, drops: readonly DroppedUser[]): AccessRules {
+  if (drops.length === 0) return rules
+  const all = [...(rules.dropped ?? []), ...drops].sort((a, b) => a.at - b.at)
+  const last = new Map(all.map((drop) => [drop.name, drop]))
+  const dropped = all.filter((drop) => last.get(drop.name) === drop).slice(-USERS_MAX)
+  return { ...rules, dropped: dropped.map(({ name, at }) => ({ name, at })) }
+}
+
+/** 0 = never. A full list may have lost the name, but only with a drop before its oldest one. */
+function lastDropOf({ dropped = [] }: AccessRules, name: string): number {
+  const unlisted = dropped.length === USERS_MAX ? dropped[0] : undefined
+  return (dropped.find((drop) => drop.name === name) ?? unlisted)?.at ?? 0
+}
+
+function withCertificatesFrom(user: User, certificatesFrom: number): User {
+  return certificatesFrom > 0 ? { ...user, certificatesFrom } : user
 }
 
 function setPassword(rules: AccessRules, change: Change<'set-password'>): Next {

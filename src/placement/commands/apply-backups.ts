@@ -116,8 +116,12 @@ function exportMetadata(
     settings: { ...view.settings },
     ...(access && {
       access: {
-        users: access.users.map(({ name, roles, password }) => ({ name, roles, password })),
+        users: access.users.map(({ name, roles, password, certificatesFrom }) => {
+          return { name, roles, password, certificatesFrom }
+        }),
         roles: access.roles,
+        dropped: access.dropped,
+        revoked: access.revoked,
       },
     }),
   }

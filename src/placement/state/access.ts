@@ -13,6 +13,7 @@ import { userNameProblem } from '../../base/user-name.ts'
 import {
   admissionProblem,
   isAdmissionChange,
+  timeProblem,
   type AdmissionChange,
   type Invitation,
   type RevokedCertificate,
@@ -72,6 +73,14 @@ export interface User {
    * are invalid.
    */
   readonly since: number
+  /** Timestamp. Certificates that were issued before it belong to an earlier user of this name. */
+  readonly certificatesFrom?: number | undefined
+}
+
+export interface DroppedUser {
+  readonly name: string
+  /** Timestamp of the drop. */
+  readonly at: number
 }
 
 /** The administrator that every secure cluster starts with. It authenticates by certificate. */
@@ -90,6 +99,8 @@ export interface AccessRules {
   readonly invitations: readonly Invitation[]
   /** Revoked certificates in revocation order. */
   readonly revoked: readonly RevokedCertificate[]
+  /** The last drop of each name, oldest first. At most `USERS_MAX`. */
+  readonly dropped?: readonly DroppedUser[] | undefined
 }
 
 /**
@@ -116,7 +127,8 @@ export type AccessChange =
   | { readonly kind: 'new-key'; readonly after: string; readonly key: TokenKey }
   /** Idempotent: adding an identical user again is a no-op. */
   | ({ readonly kind: 'add-user' } & Pick<User, 'name' | 'roles' | 'password'>)
-  | { readonly kind: 'drop-user'; readonly name: string }
+  /** With the timestamp `at`, the user's certificates stay invalid for a later user of the name. */
+  | { readonly kind: 'drop-user'; readonly name: string; readonly at?: number }
   | ({
       readonly kind: 'set-password'
       /**
@@ -136,8 +148,9 @@ export type AccessChange =
   /** Adds or overwrites these users and roles, except the requesting user. Idempotent. */
   | {
       readonly kind: 'import'
-      readonly users: readonly Pick<User, 'name' | 'roles' | 'password'>[]
+      readonly users: readonly Omit<User, 'since'>[]
       readonly roles: readonly Role[]
+      readonly dropped?: readonly DroppedUser[] | undefined
     }
   /** Also removes the role from all users. */
   | { readonly kind: 'drop-role'; readonly name: string }
@@ -174,9 +187,14 @@ export function accessChangeProblem(change: unknown): string | undefined {
           : 'the id of the previous token key is missing') ?? tokenKeyProblem(change['key'])
       )
     case 'add-user':
-      return nameProblem(name) ?? rolesProblem(change['roles']) ?? passwordProblem(change)
+      return (
+        nameProblem(name) ??
+        rolesProblem(change['roles']) ??
+        passwordProblem(change) ??
+        timeProblem(change['certificatesFrom'] ?? 0)
+      )
     case 'drop-user':
-      return nameProblem(name)
+      return nameProblem(name) ?? timeProblem(change['at'] ?? 0)
     case 'set-password':
       return (
         nameProblem(name) ?? passwordProblem(change) ?? passwordProblem({ password: change['was'] })
@@ -188,7 +206,8 @@ export function accessChangeProblem(change: unknown): string | undefined {
     case 'import':
       return (
         importProblem('add-user', change['users'], USERS_MAX) ??
-        importProblem('add-role', change['roles'], ROLES_MAX)
+        importProblem('add-role', change['roles'], ROLES_MAX) ??
+        importProblem('drop-user', change['dropped'] ?? [], USERS_MAX)
       )
     case 'drop-role':
       return roleProblem(name)

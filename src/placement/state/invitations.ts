@@ -180,7 +180,7 @@ function hashProblem(hash: unknown): string | undefined {
   return isText(hash, HASH) ? undefined : 'invalid join token hash'
 }
 
-function timeProblem(at: unknown): string | undefined {
+export function timeProblem(at: unknown): string | undefined {
   return Number.isSafeInteger(at) && Number(at) >= 0 ? undefined : 'the time is not a timestamp'
 }
 

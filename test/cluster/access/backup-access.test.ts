@@ -6,7 +6,7 @@ import { wire } from '../../../src/net/wire/protobuf.ts'
 import { changeRules } from '../../../src/server/services/admin/access-rules.ts'
 import { Audit } from '../../../src/server/services/admin/audit.ts'
 import { guarded } from '../../../src/server/services/admin/guard.ts'
-import { addRole, addUser, login } from '../../../src/server/services/admin/users.ts'
+import { addRole, addUser, dropUser, login } from '../../../src/server/services/admin/users.ts'
 import { releaseAt } from '../rig/releases.ts'
 import { rigTransport } from '../rig/rig-backup.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
@@ -50,6 +50,46 @@ describe('users in a backup', () => {
     ] as const
     for (const [bad, code] of rejected) {
       await assert.rejects(cluster.waitFor(backup.importAccess(bad as never)), { code })
+    }
+  })
+
+  it('do not inherit the certificates of dropped users, in either cluster', async () => {
+    const source = await secureCluster()
+    const add = ({ cluster, node }, name) =>
+      cluster.waitFor(addUser(node, new wire.AddUserRequest({ name })))
+    const works = ({ node }, certificate, issuedMs) => {
+      const { access } = node.requests
+      return access.isStillValid(
+        access.identify({ certificate, issuedMs, untilMs: Infinity, token: '' }),
+      )
+    }
+    const nowMs = async () => {
+      await source.cluster.time.pass(10)
+      return source.node.clock.peek() / 1000
+    }
+    const before = await nowMs()
+    for (const name of ['ada', 'bob']) {
+      await add(source, name)
+      assert.ok(works(source, name, before))
+      await source.cluster.waitFor(dropUser(source.node, new wire.DropUserRequest({ name })))
+    }
+    const after = await nowMs()
+    await add(source, 'ada')
+    const target = await secureCluster({ seed: 2 })
+    const { access } = await source.cluster.waitFor(source.backup.metadata())
+    await target.cluster.waitFor(target.backup.importAccess(access!))
+    for (const each of [source, target]) {
+      await add(each, 'bob')
+      await add(each, 'cy')
+      const valid = ['ada', 'bob', 'cy'].map((name) => [
+        works(each, name, before),
+        works(each, name, after),
+      ])
+      assert.deepEqual(valid, [
+        [false, true],
+        [false, true],
+        [true, true],
+      ])
     }
   })
 

@@ -133,6 +133,14 @@ describe('an operation id in a new secure cluster', () => {
     }
   })
 
+  it('is resolved only by the sender that the Resolve names', async () => {
+    const header = newHeader()
+    await ask(sessionOf('ada', 2), { increment: { header, ...increment('named') } })
+    const body = { resolve: { id: header.id!, keys: [{ key: Buffer.from('named') }], user: 'ada' } }
+    await assert.rejects(ask(sessionOf('admin', 1), body), { code: 'PERMISSION_DENIED' })
+    assert.equal((await ask(sessionOf('ada', 3), body)).resolve!.outcome, OUTCOME_COMMITTED)
+  })
+
   it('is rejected by Resolve if its abort record would outlive any write', async () => {
     const id = { sequence: 1, expiry: Number.MAX_SAFE_INTEGER }
     await assert.rejects(resolve(sessionOf('eve', 1), id, 'k'), { code: 'CLOCK_AHEAD' })

@@ -12,6 +12,22 @@ export const ACCESS_GROUP: MutantGroup = {
   title: 'Authentication and RBAC',
   mutants: [
     {
+      name: 'certificate-of-dropped-user-works',
+      rule: "a dropped user's certificate does not authenticate the next user of that name",
+      where: 'src/server/gateway/access/access-control.ts',
+      find: 'issuedMs * 1000 >= certificatesFrom && ',
+      put: '',
+      caughtBy: { tests: ['test/cluster/access/backup-access.test.ts'] },
+    },
+    {
+      name: 'other-user-resolves',
+      rule: 'a Resolve that names the sender is refused to any other user',
+      where: 'src/server/gateway/access/bound-ids.ts',
+      find: 'if (!sender || sender === caller) return',
+      put: 'return',
+      caughtBy: { tests: [IDS] },
+    },
+    {
       name: 'narrow-permission-covers-wide-range',
       rule: 'a range request is denied unless a permission covers all of its keys',
       where: 'src/placement/state/permissions.ts',

@@ -8,7 +8,6 @@ import { bytesOfName } from '../../../syntax/key-names.ts'
 import type { UnresolvedOperation } from '../../../client/index.ts'
 import { parseCount } from '../../../syntax/units.ts'
 import { displayValue, jsonOfValue } from '../../../syntax/values.ts'
-import type { CliSession } from '../common/session.ts'
 
 interface ResolveFlags {
   readonly user?: string
@@ -43,8 +42,8 @@ export function addResolveCommand(program: KvctlCommand): void {
     .epilog(
       `
 Copy the complete command from the error message. Exits with code 4 if the write was not applied.
-Only the shards of the given keys are queried, so with a different key, keyspace, cluster or user,
-an applied write is reported as aborted.
+Only the shards of the given keys are queried, so with a different key, keyspace or cluster, an
+applied write is reported as aborted.
 
 Example:
   kvctl resolve 0f5c…/17/1763856000000000 'user:1'`,
@@ -59,13 +58,13 @@ Example:
       ) => {
         const id = parseOperationId(operation)
         const pop = popOfFlags(flags)
-        if (flags.user !== undefined) await checkUser(session, flags.user)
         const kv = await session.kv()
         const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
         const resolution = await kv.resolve({
           id,
           keys: keys.map((name) => ({ keyspace: keyspace ?? '', key: bytesOfName(name) })),
           ...(pop && { pop }),
+          ...(flags.user && { user: flags.user }),
           ...(flags.partial && { partial: true }),
           ...(flags.branch && { branch: flags.branch }),
         })
@@ -94,16 +93,6 @@ function popOfFlags({ pop, count }: ResolveFlags): UnresolvedOperation['pop'] {
   if (pop !== undefined) return { from: pop, count: parseCount(count ?? '1', '--count') }
   if (count !== undefined) throw usageError('--count needs --pop')
   return undefined
-}
-
-/** Operation ids are scoped by user, so any other user would get "aborted". */
-async function checkUser(session: CliSession, expected: string): Promise<void> {
-  const { user } = await session.admin().call('WhoAmI')
-  // An insecure cluster has no users.
-  if (user === expected || user === '') return
-  throw usageError(
-    `the write was made as user ${quotedWord(expected)}, and you are ${user}: only its user can resolve it. Use the same RINGKV_USER and RINGKV_PASSWORD, or certificate`,
-  )
 }
 
 /** A shard without a record of the operation cannot tell whether the query was misdirected. */

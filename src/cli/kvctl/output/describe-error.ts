@@ -18,20 +18,20 @@ const PERMISSION_ADVICE =
  * that nothing should be printed.
  * @param user the user who ran the command, if known
  */
-export function describeError(error: unknown, hints = kvctlHints(), user?: string): string {
-  return printableLines(textOf(error, hints, user))
+export function describeError(error: unknown, hints = kvctlHints()): string {
+  return printableLines(textOf(error, hints))
 }
 
-function textOf(error: unknown, hints: Hints, user: string | undefined): string {
+function textOf(error: unknown, hints: Hints): string {
   if (error instanceof Failures) {
-    return [...new Set(error.errors.map((each) => textOf(each, hints, user)))].join('\n')
+    return [...new Set(error.errors.map((each) => textOf(each, hints)))].join('\n')
   }
   if (isConflict(error)) {
     const explained = error.details.conflicts.map((conflict) => explainConflict(conflict, hints))
     return [errorLine(error), ...explained].join('\n\n')
   }
   if (isOutcomeUnknown(error)) {
-    const { id, keys, pop, branch, partial } = error.details
+    const { id, keys, user, pop, branch, partial } = error.details
     const names = new Set(keys.map(({ key }) => nameOfKey(key)))
     // All keys of one kvctl command are in one keyspace.
     const keyspace = keyspaceFlag(keys[0]?.keyspace)

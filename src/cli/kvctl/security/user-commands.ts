@@ -95,8 +95,8 @@ function addDrop(user: KvctlCommand): void {
     .description('drop a user, who loses access within seconds')
     .epilog(
       `
-The last user with the role root cannot be dropped. The user's certificates are not revoked: they
-become valid again if a user with the same name is created.
+The last user with the role root cannot be dropped. A later user of the same name needs a
+certificate that is issued after the drop.
 
 Example:
   kvctl user drop ada`,

@@ -84,7 +84,7 @@ export class AdminConnections {
     cluster: ClusterPin | string | undefined,
     shared?: SharedAccess,
   ) {
-    checkLogin(login)
+    checkLogin(login, tls)
     this.cluster = cluster instanceof ClusterPin ? cluster : new ClusterPin(cluster, realScheduler)
     this.getCredentials = shared?.getCredentials ?? credentialsProvider(tls)
     this.shared = shared

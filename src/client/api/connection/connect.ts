@@ -9,7 +9,7 @@ import { Admin } from '../admin/admin-api.ts'
 import { AdminClient } from '../admin/admin-client.ts'
 import { Client } from '../client.ts'
 import { SessionToken } from './session-token.ts'
-import { checkLogin } from './login-options.ts'
+import { checkLogin, userOf } from './login-options.ts'
 import { OPTIONS } from '../options/option-keys.ts'
 import { credentialsProvider } from './tls.ts'
 import { diagnoseTlsError } from './tls-diagnosis.ts'
@@ -74,6 +74,7 @@ export async function connect(
     seeds,
     cluster,
     actor: defaults.actor,
+    user: userOf(options, options.tls),
     clientId: randomClientId(),
   })
   dispatcher.onClose(() => {
@@ -110,7 +111,7 @@ export function connectAdmin(
   checkAddresses(addresses)
   OPTIONS.connectAdmin.require(options)
   if (options.tls !== undefined) OPTIONS.tls.require(options.tls)
-  checkLogin(options)
+  checkLogin(options, options.tls)
   const { timeoutMs } = resolveConnectOptions(options)
   return new Admin(new AdminClient(addresses, { ...options, timeoutMs, discover: true }))
 }

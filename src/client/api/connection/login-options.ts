@@ -1,9 +1,13 @@
 /** Credentials for clients that authenticate without a certificate. */
+import { systemClock } from '../../../base/clock.ts'
 import { invalid } from '../../../base/errors.ts'
+import { claimedUser } from '../../../security/access-token.ts'
+import { readCredentials } from '../../../security/credentials.ts'
+import { identityFilesOf, type ClientFiles } from './tls.ts'
 
 /**
- * A user name and password, or a token. With neither, the client authenticates by its certificate
- * alone.
+ * A user name and password, or a token. Both need the option `tls`. With neither, the client
+ * authenticates by its certificate alone.
  */
 export interface LoginOptions {
   /** The user to log in as. Requires `password`. */
@@ -17,8 +21,11 @@ export interface LoginOptions {
   readonly token?: string | undefined
 }
 
-/** Throws `INVALID_ARGUMENT` for an incomplete or contradictory combination. */
-export function checkLogin({ user, password, token }: LoginOptions): void {
+/** Throws `INVALID_ARGUMENT` for an incomplete or contradictory login, or one without TLS. */
+export function checkLogin(
+  { user, password, token }: LoginOptions,
+  tls: ClientFiles | undefined,
+): void {
   if ((user === undefined) !== (password === undefined)) {
     const missing = user === undefined ? 'user' : 'password'
     throw invalid(`login requires a user and a password: the ${missing} is missing`)
@@ -26,4 +33,19 @@ export function checkLogin({ user, password, token }: LoginOptions): void {
   if (user !== undefined && token !== undefined) {
     throw invalid('specify a password or a token, not both')
   }
+  if (tls === undefined && (password ?? token) !== undefined) {
+    throw invalid(
+      `without TLS, the ${password === undefined ? 'token' : 'password'} would be sent unencrypted: give the cluster's CA (the option tls, or --tls-ca). An insecure cluster needs no login`,
+    )
+  }
+}
+
+/** The user whose credentials these are; undefined if there are none. The nodes verify them. */
+export function userOf(
+  { user, token }: LoginOptions,
+  tls: ClientFiles | undefined,
+): string | undefined {
+  if (token !== undefined) return claimedUser(token)
+  const files = tls && identityFilesOf(tls)
+  return user ?? (files && readCredentials(files, systemClock.wallMicros() / 1000).name)
 }

@@ -72,7 +72,7 @@ export class SessionToken implements TokenSource {
     timeoutMs: number,
     { cluster, signal }: LoginContext = {},
   ): Promise<SessionToken | undefined> {
-    checkLogin(login)
+    checkLogin(login, tls)
     if (login.password === undefined && login.token === undefined) return undefined
     const connections = new AdminConnections(tls, login, cluster)
     const session = new SessionToken(addresses, connections, login)

@@ -59,6 +59,7 @@ export async function resolveOperation(
       },
       keys: operation.keys.map(({ keyspace, key }) => ({ keyspace, key })),
       ...(pop && { pop }),
+      user: operation.user ?? '',
     },
   }
   const { outcome, timestamp, succeeded, elements } = await core.invoke(

@@ -90,12 +90,19 @@ export class AccessControl {
    * rejected.
    */
   readonly identify: Identify = (credentials: CallerCredentials): Identity => {
-    const { certificate, untilMs, token, certificateId } = credentials
+    const { certificate, untilMs, token, certificateId, issuedMs } = credentials
     if (token !== '') return this.bearer(token)
     if (this.isRevoked(certificateId))
       return unauthenticated(new RingKvError('UNAUTHENTICATED', REVOKED))
     if (certificate !== undefined && untilMs > this.options.nowMs()) {
-      return { user: certificate, untilMs, certificateId, since: undefined, problem: undefined }
+      return {
+        user: certificate,
+        untilMs,
+        certificateId,
+        issuedMs,
+        since: undefined,
+        problem: undefined,
+      }
     }
     return unauthenticated(
       new RingKvError(
@@ -257,23 +264,31 @@ export class AccessControl {
     if (identity?.problem !== undefined) return identity.problem
     if (this.isRevoked(identity?.certificateId)) return new RingKvError('UNAUTHENTICATED', REVOKED)
     const user = identity?.user ?? ''
+    const outdated =
+      identity?.since === undefined
+        ? `the certificate dates from before an earlier user "${user}" was dropped: issue a new one`
+        : `the password of "${user}" was changed, or all tokens were invalidated: log in again`
     const why = this.byUser.has(user)
-      ? `the password of "${user}" was changed, or all tokens were invalidated: log in again`
+      ? outdated
       : `"${user}" is not a user of this cluster (see kvctl user add)`
     return new RingKvError('UNAUTHENTICATED', why)
   }
 
   /**
-   * Whether the credentials are still valid. A certificate can be revoked. A token becomes invalid
-   * when its user's password changes, when the user is recreated, or when its signing key is
-   * dropped.
+   * Whether the credentials are still valid. Both kinds become invalid when the user is recreated.
+   * A certificate can also be revoked. A token ends when its user's password changes, or when its
+   * signing key is dropped.
    */
-  private isCurrent({ since, certificateId, key }: Identity, { permissions }: Authorizer): boolean {
+  private isCurrent(
+    { since, certificateId, issuedMs = 0, key }: Identity,
+    { permissions }: Authorizer,
+  ): boolean {
     if (since !== undefined) {
       const { tokenKeys = [] } = this.rules ?? {}
       return since === permissions.user.since && tokenKeys.some(({ id }) => id === key)
     }
-    return !this.isRevoked(certificateId)
+    const { certificatesFrom = 0 } = permissions.user
+    return issuedMs * 1000 >= certificatesFrom && !this.isRevoked(certificateId)
   }
 
   private isRevoked(id: CertificateId | undefined): boolean {

@@ -3,6 +3,7 @@
  * and prepare records by client id, so the gateway binds that id to the authenticated user by
  * appending the user name. `encodeOperationId` removes the suffix from responses.
  */
+import { describeValue } from '../../../base/describe-value.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import type { OperationId } from '../../../base/ids.ts'
 import type { IdBinding } from '../../../base/release.ts'
@@ -26,4 +27,17 @@ export function boundId(
     )
   }
   return { client: `${id.client}@${user}`, sequence: id.sequence, expiry: id.expiry }
+}
+
+/**
+ * Another user would look the id up among their own, and take a committed write for aborted.
+ * @param sender the user who sent the operation; empty = the caller
+ * @throws RingKvError PERMISSION_DENIED
+ */
+export function checkSender(sender: string | null | undefined, caller: string): void {
+  if (!sender || sender === caller) return
+  throw new RingKvError(
+    'PERMISSION_DENIED',
+    `the operation was sent by user ${describeValue(sender)}, and you are "${caller}": only its sender can resolve it`,
+  )
 }

@@ -280,6 +280,7 @@ export const resolveBody = z.strictObject({
   keys: z
     .array(z.union([key, z.strictObject(target)]))
     .describe('Every key that the operation names.'),
+  user: z.string().describe('The user who sent the operation. Any other gets 403.').optional(),
 })
 
 export const loginBody = z.strictObject({ user: z.string(), password: z.string() })

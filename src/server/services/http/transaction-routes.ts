@@ -57,7 +57,7 @@ export const resolveRoute: Route = {
     })
     return request.exchange.ask(
       'resolve',
-      { id: parseOperation(given.operation), keys },
+      { id: parseOperation(given.operation), keys, user: given.user ?? '' },
       ({ resolve }) => {
         const { outcome, timestamp, succeeded } = resolve!
         if (outcome === OUTCOME_COMMITTED) {

@@ -1,16 +1,17 @@
 /** Login failover when some nodes are too busy to accept a login. */
 import assert from 'node:assert/strict'
-import { Server, ServerCredentials, type sendUnaryData } from '@grpc/grpc-js'
+import { Server, type sendUnaryData } from '@grpc/grpc-js'
 import { RingKvError, type ErrorCode } from '../../../../src/base/errors.ts'
 import { AdminClient } from '../../../../src/client/api/admin/admin-client.ts'
 import { SessionToken } from '../../../../src/client/api/connection/session-token.ts'
 import { ADMIN_SERVICE } from '../../../../src/net/grpc/services.ts'
 import { encodeError, statusOfError } from '../../../../src/net/wire/error-codec.ts'
+import { useLogin } from '../../grpc-node.ts'
 
-const LOGIN = { user: 'ada', password: 'correct horse' }
 const WITHIN_MS = 10_000
 
 describe('a login', () => {
+  const { secure, login } = useLogin()
   const servers: Server[] = []
   const asked: string[] = []
 
@@ -37,7 +38,7 @@ describe('a login', () => {
       WhoAmI: (_call: unknown, response: sendUnaryData<object>) => response(null, { user: 'ada' }),
     })
     const port = await new Promise<number>((resolve, reject) => {
-      server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) => {
+      server.bindAsync('127.0.0.1:0', secure.credentials, (error, bound) => {
         if (error === null) resolve(bound)
         else reject(error)
       })
@@ -47,10 +48,10 @@ describe('a login', () => {
 
   it('fails over to another node when one is overloaded', async () => {
     const addresses = [await node('a', true), await node('b', false)]
-    const session = await SessionToken.begin(addresses, undefined, LOGIN, WITHIN_MS)
+    const session = await SessionToken.begin(addresses, login.tls, login, WITHIN_MS)
     assert.equal(session!.token, 'token of b')
     session!.close()
-    const admin = new AdminClient(addresses, { ...LOGIN, timeoutMs: WITHIN_MS })
+    const admin = new AdminClient(addresses, { ...login, timeoutMs: WITHIN_MS })
     assert.equal((await admin.call('WhoAmI')).user, 'ada')
     admin.close()
     assert.deepEqual(asked, ['a', 'b', 'a', 'b'])
@@ -58,7 +59,7 @@ describe('a login', () => {
 
   it('fails over when a node has not hashed the password in its share of the time', async () => {
     const addresses = [await node('a', true, 'NO_QUORUM'), await node('b', false)]
-    const session = await SessionToken.begin(addresses, undefined, LOGIN, WITHIN_MS)
+    const session = await SessionToken.begin(addresses, login.tls, login, WITHIN_MS)
     assert.equal(session!.token, 'token of b')
     session!.close()
   })
@@ -71,10 +72,10 @@ describe('a login', () => {
       return error.code === 'OVERLOADED'
     }
     await assert.rejects(
-      SessionToken.begin(addresses, undefined, LOGIN, WITHIN_MS),
+      SessionToken.begin(addresses, login.tls, login, WITHIN_MS),
       isExpectedError,
     )
-    const admin = new AdminClient(addresses, { ...LOGIN, timeoutMs: WITHIN_MS })
+    const admin = new AdminClient(addresses, { ...login, timeoutMs: WITHIN_MS })
     await assert.rejects(admin.call('WhoAmI'), isExpectedError)
     admin.close()
     assert.deepEqual(asked, ['a', 'b', 'a', 'b'])

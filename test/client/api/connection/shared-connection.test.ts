@@ -2,15 +2,16 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { setImmediate } from 'node:timers/promises'
 import { RingKv } from '../../../../src/client/index.ts'
-import { useGrpcNodes } from '../../grpc-node.ts'
+import { useGrpcNodes, useLogin } from '../../grpc-node.ts'
 
 describe("a client's calls of the Admin service", () => {
   const { start, closing } = useGrpcNodes()
+  const { secure, login } = useLogin()
 
   async function connected() {
-    const node = await start('one')
+    const node = await start('one', secure)
     node.accepts = ({ token }) => token === node.token
-    const kv = closing(await RingKv.connect([node.address], { user: 'ada', password: 'secret' }))
+    const kv = closing(await RingKv.connect([node.address], login))
     return { node, kv, connections: node.connections }
   }
 
