@@ -17,7 +17,9 @@ export function withExpiredPutAsDelete(input: WriteInput): WriteInput {
   if (isExpired && incoming.keepExpiry !== true) {
     // A writer that repeats the expiry that it read asks for no change of it.
     const isRepeated = typeof base !== 'string' && base.expiry === expiry
-    const change = isRepeated ? { keepExpiry: true } : { value: undefined, editTimes: undefined }
+    const change = isRepeated
+      ? { keepExpiry: true, relative: false }
+      : { value: undefined, editTimes: undefined }
     return { ...input, incoming: { ...incoming, ...change, deletedAt: undefined } }
   }
   return input

@@ -1,13 +1,13 @@
 /**
- * Evaluates a put or delete. A client reads a counter at 10, another client sets it to 15, and the
- * first then writes 11 with the context of its read:
+ * Evaluates a put or delete. A client reads the list [tea], another client appends jam, and the
+ * first then writes [milk, tea] with the context of its read:
  *
  * 1. Compare (compare.ts). The context is older than the key's newest version, the head, so the
  *    writer has missed a write. Had it missed none, its value would simply follow the head.
  * 2. Fetch the merge base, the version that the writer had read. The result is `need-base`, and the
- *    caller reads the 10 from history and calls again. A write without a conflict reads no history.
- * 3. Resolve (resolve.ts). The policy `auto` merges both changes, which gives 16. Other policies
- *    pick a winner or reject the write.
+ *    caller reads [tea] from history and calls again. A write without a conflict reads no history.
+ * 3. Resolve (resolve.ts). The policy `auto` merges both changes into [milk, tea, jam]. Other
+ *    policies pick a winner or reject the write.
  * 4. Create the new head (new-version.ts), whose clock covers both writes.
  *
  * Every replica evaluates the write at apply, so the result must depend only on the input. The
@@ -209,6 +209,7 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     valueByteLimit: input.valueByteLimit,
     evaluation: input.evaluation,
     mergesCreations,
+    relative: incoming.relative ?? incoming.keepExpiry,
     paths: incoming.mergeRules,
     fieldOrder: rules.fieldOrderOf(input, missed),
   })

@@ -20,6 +20,8 @@ const INTRODUCED_BY = {
   keepsUnchangedExpiry: FEATURES.correctedMerges,
   /** An own dot may be ahead by the maximum skew. Before: by `clockMaxAheadMs`. */
   allowsSkewedDots: FEATURES.skewedDots,
+  /** Only increments and the rule `counter` add up. Before: every write of an integer. */
+  addsOnlyCounts: FEATURES.intendedMerges,
   /** A context may be that of a missing key. */
   hasAbsentContexts: FEATURES.documents,
   /** The reply to a write has the context of its version. */

@@ -1,6 +1,7 @@
 /**
  * Three-way merge of values: combines the changes that two sides made to the same base. The result
- * does not depend on which side is *mine* and which is *theirs*.
+ * does not depend on which side is *mine* and which is *theirs*, except that only the intent of
+ * *mine* is known: an increment applies to any stored integer.
  *
  * | values | result |
  * | --- | --- |
@@ -8,11 +9,8 @@
  * | one deleted, the other unchanged | deleted |
  * | equal strings or bytes | that value, even without a base |
  * | same type as each other and the base | decided by the type (`merge` in types/) |
- * | two new lists, objects or arrays | as above, with an empty base |
+ * | two new lists, objects, arrays or counts | as above, with an empty base |
  * | anything else | not merged, with a reason |
- *
- * Ints never merge without a base, because setting 5 twice cannot be distinguished from adding 5
- * twice.
  */
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
 import { typeOf } from './types/index.ts'
@@ -38,7 +36,7 @@ export function mergeValues(
   if (theirs.type !== mine.type) return unmergeable('INCOMPATIBLE_TYPES')
   if (base === 'gone') return unmergeable('BASE_GONE')
   const start =
-    base ?? (rules.mergesCreations === true ? type.emptyBase?.(theirs, mine) : undefined)
+    base ?? (rules.mergesCreations === true ? type.emptyBase?.(theirs, mine, rules) : undefined)
   if (start === undefined) return unmergeable('INCOMPATIBLE')
   if (start.type !== theirs.type) return unmergeable('INCOMPATIBLE_TYPES')
   const result = type.merge(start, theirs, mine, rules)

@@ -14,6 +14,8 @@ export interface IncomingWrite {
   readonly expiry: Timestamp
   /** The write keeps the expiry of the head's value; `expiry` is the one that the writer read. */
   readonly keepExpiry?: boolean
+  /** See `MergeRules`. Default: `keepExpiry`, which an offline session sets for such edits. */
+  readonly relative?: boolean
   /** `none` = the command has no context; `invalid` = its bytes are not a context of this key. */
   readonly context: Context | 'none' | 'invalid'
   /**

@@ -137,7 +137,8 @@ describe('stored data of earlier releases', () => {
 
   async function assertSavedStateWorks(client: RingKvClient): Promise<void> {
     const { context, watchToken, offlineSession } = manifest.saved
-    const merged = await client.put('counter', 110n, { context: Buffer.from(context, 'base64') })
+    const options = { context: Buffer.from(context, 'base64'), merge: { '': 'counter' } } as const
+    const merged = await client.put('counter', 110n, options)
     assert.equal(merged.outcome, 'MERGED')
     assert.equal(await client.getInt('counter'), 116n)
     await OfflineSession.import(offlineSession).commit(client)

@@ -58,7 +58,8 @@ export async function writeContents(
   await kv.put('large', 'b'.repeat(LARGE_BYTES))
   await kv.delete('deleted')
   await kv.increment('counter', 5n)
-  assert.equal((await kv.put('counter', 11n, { context: counter!.context })).outcome, 'MERGED')
+  assert.equal((await kv.put('counter', 10n, { context: counter!.context })).outcome, 'MERGED')
+  await kv.increment('counter', 1n)
   await kv.put('doc', 'two')
   await assert.rejects(kv.put('doc', 'three', { context: doc!.context }), { code: 'CONFLICT' })
   await kv.transact((transaction) => {

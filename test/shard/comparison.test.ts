@@ -24,6 +24,7 @@ import {
   text,
   write,
 } from './replica.ts'
+import { AS_COUNTER } from '../versions/support.ts'
 
 type PutParts = Parameters<typeof put>[2]
 
@@ -198,7 +199,7 @@ describe('write outcomes', () => {
     },
     MERGED: () => {
       const { story, context } = stale(int(10), int(15))
-      return [story.put(int(12), { context }), '17', story]
+      return [story.put(int(12), { context, mergeRules: AS_COUNTER }), '17', story]
     },
     WON: () => {
       const { story, context } = stale('a', 'b')
@@ -231,7 +232,7 @@ describe('write outcomes', () => {
 
   it('a resolved write does not conflict with either ancestor again', () => {
     const { story, context } = stale(int(10), int(15))
-    const edit = { context, ownDots: [story.dot] }
+    const edit = { context, ownDots: [story.dot], mergeRules: AS_COUNTER }
     assert.equal(outcomeOf(story.put(int(12), edit)), 'MERGED')
     assert.equal(outcomeOf(story.put(int(12), edit)), 'APPLIED', 'a duplicate')
     assert.equal(outcomeOf(story.put(int(1), { context: story.context })), 'APPLIED')
@@ -262,7 +263,7 @@ describe('conflict reasons', () => {
     },
     OVERFLOW: () => {
       const { story, context } = stale(int(1), { type: 'int', value: 2n ** 63n - 1n })
-      return story.put(int(2), { context })
+      return story.put(int(2), { context, mergeRules: AS_COUNTER })
     },
     BASE_GONE: () => {
       const { story, context } = stale(int(1), int(2))
@@ -300,8 +301,11 @@ describe('conflict reasons', () => {
   it('reports BASE_GONE if an earlier edit of the chain was already applied', () => {
     const { story, context } = stale(int(10), int(15))
     const first = story.dot
-    assert.equal(outcomeOf(story.put(int(11), { context, ownDots: [first] })), 'MERGED')
-    const next = { context, ownDots: [first, story.dot] }
+    assert.equal(
+      outcomeOf(story.put(int(11), { context, ownDots: [first], mergeRules: AS_COUNTER })),
+      'MERGED',
+    )
+    const next = { context, ownDots: [first, story.dot], mergeRules: AS_COUNTER }
     assert.equal(rejectedWith(story.put(int(12), next)).reason, 'BASE_GONE')
     assert.equal(story.value, '16')
   })

@@ -40,6 +40,7 @@ import {
   write,
   type TestReplica,
 } from './replica.ts'
+import { AS_COUNTER } from '../versions/support.ts'
 import type { CommandReply } from '../../src/shard/messages/request.ts'
 
 function rejectionOf(
@@ -148,7 +149,9 @@ describe('shard machine', () => {
         const { context } = shard.row('n')
         shard.one(write(operationId(2), put('n', int(15))))
         if (cacheBytes === 1) shard.replica.flush()
-        const reply = shard.one(write(operationId(3), put('n', int(12), { context })))
+        const reply = shard.one(
+          write(operationId(3), put('n', int(12), { context, mergeRules: AS_COUNTER })),
+        )
         assert(reply.kind === 'written')
         assert.equal(reply.result.outcome, 'MERGED')
         assert.equal(plain(reply.result.value), '17')
@@ -161,7 +164,7 @@ describe('shard machine', () => {
       const { context } = shard.row('n')
       const replies = shard.run(
         write(operationId(2), put('n', int(11), { context })),
-        write(operationId(3), put('n', int(12), { context })),
+        write(operationId(3), put('n', int(12), { context, mergeRules: AS_COUNTER })),
       )
       const outcomes = replies.map((reply) => reply.kind === 'written' && reply.result.outcome)
       assert.deepEqual(outcomes, ['APPLIED', 'MERGED'])
@@ -199,7 +202,7 @@ describe('shard machine', () => {
           batch.delete(oldest!.key)
           shard.replica.engine.write(batch)
         }
-        const stale = write(operationId(3), put('n', int(12), { context }))
+        const stale = write(operationId(3), put('n', int(12), { context, mergeRules: AS_COUNTER }))
         assert.equal(rejectionOf(shard.one(stale)).code, 'CONFLICT', bytes)
       }
     })

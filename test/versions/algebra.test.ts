@@ -5,7 +5,7 @@ import type { Evaluation } from '../../src/versions/evaluate.ts'
 import { counterOf } from '../../src/versions/vector-clock.ts'
 import type { Context, Policy, VectorClock } from '../../src/versions/version.ts'
 import type { Value } from '../../src/versions/value.ts'
-import { contextOf, holds, int, KeyModel, list, printable, text } from './support.ts'
+import { AS_COUNTER, contextOf, holds, int, KeyModel, list, printable, text } from './support.ts'
 
 const arbitrarySeed = fc.integer({ min: 1, max: 2 ** 31 })
 
@@ -143,7 +143,7 @@ describe('comparison and resolution', () => {
           model.written({ value: int(base) })
           const context = model.context()
           model.written({ value: int(first!), context })
-          const evaluation = model.write({ value: int(second!), context })
+          const evaluation = model.write({ value: int(second!), context, mergeRules: AS_COUNTER })
           return evaluation.kind === 'write' ? model.head!.value : 'OVERFLOW'
         })
         assert.deepEqual(results[0], results[1])
@@ -172,8 +172,9 @@ describe('comparison and resolution', () => {
           const offline = {
             actor: `tablet-${step}`,
             ownDots: [minTimestamp + 1 + random.integer(0, 3)],
+            keepExpiry: true,
           }
-          const part = random.integer(0, 1) === 0 ? offline : {}
+          const part = random.integer(0, 1) === 0 ? offline : { mergeRules: AS_COUNTER }
           const { version } = model.written({ value, context, ...part })
           expected += by
           assert.deepEqual(version.value, int(expected))

@@ -10,6 +10,7 @@ import type {
   UnknownCause,
 } from '../../src/versions/version.ts'
 import {
+  AS_COUNTER,
   arbitraryValue,
   binary,
   clockOf,
@@ -137,7 +138,7 @@ describe('describeConflict', () => {
     model.written({ value: int(1) })
     const context = model.context()
     model.written({ value: int(5) })
-    const { conflict } = model.written({ value: int(2), context })
+    const { conflict } = model.written({ value: int(2), context, mergeRules: AS_COUNTER })
     const shown = describeConflict(conflict!, 'hits')
     assert.match(shown, /^Resolved conflict on "hits"/)
     assert.match(shown, /received 2026/)

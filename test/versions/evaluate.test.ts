@@ -5,6 +5,7 @@ import { NEWEST_RULES } from '../../src/versions/evaluation-rules.ts'
 import { redateVersion } from '../../src/versions/store-version.ts'
 import { counterOf } from '../../src/versions/vector-clock.ts'
 import {
+  AS_COUNTER,
   assertSame,
   binary,
   clockOf,
@@ -340,14 +341,14 @@ describe('a stale or concurrent write', () => {
   it('requests its base once, by the timestamp of the context', () => {
     const { life: model, context } = readOnce(int(1))
     model.written({ value: int(5) })
-    model.written({ value: int(2), context })
+    model.write({ value: int(2), context })
     assert.deepEqual(model.fetched, [1010])
   })
 
   it('merges into a version whose clock covers both sides', () => {
     const { life: model, context } = readOnce(int(10))
     model.written({ value: int(15) })
-    const edit = { value: int(12), context, actor: 'tablet', ownDots: [1011] }
+    const edit = { value: int(12), context, actor: 'tablet', ownDots: [1011], keepExpiry: true }
     const { outcome, version, storeDot, conflict } = model.written(edit)
     assert.equal(outcome, 'MERGED')
     assert.deepEqual(version.value, int(17))
@@ -361,7 +362,7 @@ describe('a stale or concurrent write', () => {
   it('takes the incoming expiry when it merges', () => {
     const { life: model, context } = readOnce(int(10))
     model.written({ value: int(15), expiry: timestamp(5000) })
-    const merge = { value: int(12), context, expiry: timestamp(7000) }
+    const merge = { value: int(12), context, expiry: timestamp(7000), mergeRules: AS_COUNTER }
     assert.equal(model.written(merge).version.expiry, 7000)
   })
 
@@ -397,7 +398,8 @@ describe('a stale or concurrent write', () => {
   it('aborts when the sum does not fit', () => {
     const { life: model, context } = readOnce(int(0))
     model.written({ value: int(2n ** 63n - 1n) })
-    assert.equal(explanationOf(model.write({ value: int(1), context })).reason, 'OVERFLOW')
+    const count = { value: int(1), context, mergeRules: AS_COUNTER }
+    assert.equal(explanationOf(model.write(count)).reason, 'OVERFLOW')
   })
 
   it('aborts when both changed the same elements, and reports which', () => {
@@ -453,7 +455,7 @@ describe('a stale or concurrent write', () => {
     assert.deepEqual(base?.value, int(10), 'the base is there to be shown')
     const online = { value: int(12), context, author: actor, actor }
     assert.equal(explanationOf(model.write(online)).reason, 'BASE_GONE')
-    const other = { value: int(12), context, actor: 'phone', ownDots: [1012] }
+    const other = { value: int(12), context, actor: 'phone', ownDots: [1012], keepExpiry: true }
     assert.deepEqual(model.written(other).version.value, int(52))
   })
 

@@ -5,6 +5,7 @@ import { ByteReader, ByteWriter } from '../../src/base/bytes.ts'
 import { keyOfText, keyspaceId, timestamp, type Timestamp } from '../../src/base/ids.ts'
 import { decodeContext, encodeContext } from '../../src/versions/context.ts'
 import { evaluateWrite, type Evaluation } from '../../src/versions/evaluate.ts'
+import { parseRules } from '../../src/versions/json/rules.ts'
 import { NEWEST_RULES, type EvaluationRules } from '../../src/versions/evaluation-rules.ts'
 import type { IncomingWrite, WriteInput } from '../../src/versions/write-input.ts'
 import type { Scalar, Value } from '../../src/versions/value.ts'
@@ -39,6 +40,7 @@ export const KEYSPACE = keyspaceId(1)
 export const KEY = keyOfText('user:1')
 
 export const int = (value: bigint | number): Value => ({ type: 'int', value: BigInt(value) })
+export const AS_COUNTER = parseRules([['', 'counter']])
 export const text = (value: string): Value => ({ type: 'string', value })
 export const binary = (...value: number[]): Value => ({ type: 'bytes', value: Buffer.from(value) })
 export const list = (...elements: (string | number)[]): Value => ({

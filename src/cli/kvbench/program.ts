@@ -16,7 +16,7 @@ Workloads:
   txn     single-shard transactions with 2 reads and 2 writes
   txn2    two-shard transactions with 2 writes
   scan    scans of the 100 keys of a partition
-  merge   integer writes based on an old version of one key, merged with all later versions
+  merge   puts of a counter based on an old version of one key, merged with all later versions
   ycsb-a … ycsb-f
           the YCSB core workloads with Zipfian keys: update-heavy, read-mostly, read-only,
           read-latest, short scans, read-modify-write. A scan stops at the end of its partition

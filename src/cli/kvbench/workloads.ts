@@ -40,6 +40,7 @@ const ONE_SHARD =
 const HOT_KEY = keyOfText('bench:hot')
 /** The key that `merge` writes. */
 export const MERGED_KEY = keyOfText('bench:merged')
+const AS_COUNTER = [{ path: '', rule: 'counter' }]
 
 export class TaskSource {
   private readonly plan: BenchPlan
@@ -181,7 +182,13 @@ export class TaskSource {
   private merge(): Task {
     const { keyspace } = this.plan
     const key = MERGED_KEY
-    const put = { keyspace, key: keyBytes(key), value: { int: 1n }, context: this.base }
+    const put = {
+      keyspace,
+      key: keyBytes(key),
+      value: { int: 1n },
+      context: this.base,
+      merge: AS_COUNTER,
+    }
     return { kind: 'write', key, build: (header) => ({ put: { header: header!, ...put } }) }
   }
 

@@ -4,7 +4,7 @@
  */
 import { describeTyped } from '../../base/describe-value.ts'
 import { invalid } from '../../base/errors.ts'
-import { isWellFormedText } from '../value.ts'
+import { isWellFormedText, type Value } from '../value.ts'
 import { describePointer, pathOf, toUtf8 } from './text.ts'
 
 /** The log stores a rule as its index in this list, so only append to it. */
@@ -51,6 +51,18 @@ export function parseRules(
       `the merge rule for ${where} must be one of ${RULE_KINDS.join(', ')}:NAME, not ${describeTyped(rule)}`,
     )
   })
+}
+
+/**
+ * Checks that a value of this type can have the rules.
+ * @throws RingKvError INVALID_ARGUMENT
+ */
+export function checkRulesFit(type: Value['type'] | undefined, rules: readonly PathRule[]): void {
+  const isCounter = ({ path, kind }: PathRule): boolean => path.length === 0 && kind === 'counter'
+  if (type === 'json' || (type === 'int' && rules.every(isCounter))) return
+  throw invalid(
+    'only a document can have merge rules, and an integer the rule counter for the path ""',
+  )
 }
 
 /** The rules whose pointers have `step` at this depth, in their order. */

@@ -1,16 +1,19 @@
 /**
- * The `int` value type, a signed 64-bit integer. A merge adds up concurrent changes, so it can
- * serve as a counter.
+ * The `int` value type, a signed 64-bit integer. A merge adds up increments. A put assigns a
+ * value, so it conflicts with any other change, even an equal one: two sales from a stock of 10
+ * must not leave 9.
  *
  * The overflow message is stored in abort records and must not change (see txn/stored-messages.ts).
  */
 import { fitsInt64 } from '../json/text.ts'
 import { merged, unmergeable } from '../merge-result.ts'
 import type { IntValue } from '../value.ts'
-import type { Type } from './type.ts'
+import type { MergeRules, Type } from './type.ts'
 
 export const TAG_INT = 0
 export const INT_BYTES = 8
+
+const ZERO: IntValue = { type: 'int', value: 0n }
 
 export const INT: Type<IntValue> = {
   noun: 'an int',
@@ -47,8 +50,14 @@ export const INT: Type<IntValue> = {
     return { kind: 'rejected', code: 'OVERFLOW', message }
   },
   agreesWhenEqual: false,
-  /** Adds both sides' changes to the base. The order of the sides does not matter. */
-  merge(base, theirs, mine) {
+  emptyBase(_theirs, _mine, rules) {
+    return rules.evaluation.addsOnlyCounts && isCount(rules) ? ZERO : undefined
+  },
+  merge(base, theirs, mine, rules) {
+    const areBothChanged = theirs.value !== base.value && mine.value !== base.value
+    if (areBothChanged && rules.evaluation.addsOnlyCounts && !isCount(rules)) {
+      return unmergeable('INCOMPATIBLE')
+    }
     const sum = theirs.value + (mine.value - base.value)
     return fitsInt64(sum) ? merged({ type: 'int', value: sum }) : unmergeable('OVERFLOW')
   },
@@ -64,4 +73,9 @@ export const INT: Type<IntValue> = {
   truncate(value) {
     return value
   },
+}
+
+/** Whether the writer means its difference from the base, and not its value. */
+function isCount({ relative, paths }: MergeRules): boolean {
+  return relative === true || paths?.find(({ path }) => path.length === 0)?.kind === 'counter'
 }

@@ -24,7 +24,9 @@ export interface MergeRules {
   readonly valueByteLimit: number
   /** Whether two creations of a key merge against an empty base, if their type has one. */
   readonly mergesCreations?: boolean
-  /** The write's rules for the fields of a document. */
+  /** Whether `mine` results only from increments, list edits and patches, and not from a put. */
+  readonly relative?: boolean | undefined
+  /** The write's rules for the fields of a document, or with an empty path for an integer. */
   readonly paths?: readonly PathRule[] | undefined
   /** Which side edited a field later. Default: the side with the higher dot. */
   readonly fieldOrder?: FieldOrder | undefined
@@ -78,7 +80,7 @@ export interface Type<V extends Value> {
    */
   readonly agreesWhenEqual: boolean
   /** The base against which two creations of a key merge; undefined if they conflict. */
-  emptyBase?(theirs: V, mine: V): V | undefined
+  emptyBase?(theirs: V, mine: V, rules: MergeRules): V | undefined
   merge(base: V, theirs: V, mine: V, rules: MergeRules): MergeResult
 
   // ---- display ----------------------------------------------------------------------------------

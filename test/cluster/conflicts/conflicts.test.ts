@@ -74,7 +74,7 @@ describe('a conflict', () => {
     const client = await connect('ada')
     const context = await stale(client, 'n', 10n, 15n)
     const [rejected] = await conflictsOf(client.put('n', 11n, { context, onConflict: 'abort' }))
-    const merged = await waitFor(client.put('n', 12n, { context }))
+    const merged = await waitFor(client.put('n', 12n, { context, merge: { '': 'counter' } }))
     const expected = [
       ['MERGED', 'auto', 12n, 17n, merged.timestamp],
       [undefined, 'abort', 11n, undefined, rejected!.mine.timestamp],

@@ -69,7 +69,10 @@ describe('offline edits of more devices than a clock holds', () => {
     await run(Promise.all(commits.map((commit) => commit())))
     await restartAll()
     for (const commit of commits) await run(commit())
-    assert.equal((await run(home.put(keys[0]!, 100n, { context }))).outcome, 'MERGED')
+    assert.equal(
+      (await run(home.put(keys[0]!, 100n, { context, merge: { '': 'counter' } }))).outcome,
+      'MERGED',
+    )
     const entries = await run(Promise.all(keys.map((key) => home.get(key))))
     assert.deepEqual(
       entries.map((entry) => entry!.value),

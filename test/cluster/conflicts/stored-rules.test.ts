@@ -107,7 +107,9 @@ describe('the stored merge rules of a collection', () => {
     await conflicts(`${name};1`)
     const { context } = await run(kv.put(`${name}:int`, 1n))
     await run(kv.put(`${name}:int`, 5n))
-    assert.equal((await run(kv.put(`${name}:int`, 2n, { context: context! }))).outcome, 'MERGED')
+    await assert.rejects(run(kv.put(`${name}:int`, 2n, { context: context! })), {
+      code: 'CONFLICT',
+    })
     await run(kv.dropCollection(name))
     await conflicts(`${name}:1`)
   })

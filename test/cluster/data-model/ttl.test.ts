@@ -53,7 +53,7 @@ describe('the expiry of a put', () => {
     await run(kv.put('merged', 1n))
     const { context } = (await run(kv.get('merged')))!
     await run(kv.increment('merged', 1n))
-    await run(kv.put('merged', 5n, { context, ttlMs }))
+    await run(kv.put('merged', 5n, { context, ttlMs, merge: { '': 'counter' } }))
     assert.equal(await rawPut({ ttlMicros: TTL_MICROS }), undefined)
     for (const key of ['plain', 'lock', 'batch', 'once', 'merged', 'raw']) {
       assert.equal(await lifetimeOf(key), TTL_MICROS, key)

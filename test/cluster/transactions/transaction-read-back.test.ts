@@ -121,7 +121,7 @@ describe('reading back a write in a transaction', () => {
     const expiry = 1_800_000_000_000_000
     const seen = await run(
       kv.transact((tx) => {
-        tx.put('ttl', 5n, { context: context!, expiry })
+        tx.put('ttl', 5n, { context: context!, expiry, merge: { '': 'counter' } })
         tx.increment('ttl')
         return tx.get('ttl')
       }),
@@ -141,7 +141,7 @@ describe('reading back a write in a transaction', () => {
     await assert.rejects(run(kv.get('old', { keyspace, at: 1 })), { code: 'SNAPSHOT_TOO_OLD' })
     await run(Promise.all(Array.from({ length: 150 }, () => kv.increment('old', 1, { keyspace }))))
     const seen = kv.transact((tx) => {
-      tx.put('old', 11n, { keyspace, context: context! })
+      tx.put('old', 11n, { keyspace, context: context!, merge: { '': 'counter' } })
       return tx.getInt('old', { keyspace })
     })
     assert.equal(await run(seen), 161n)

@@ -144,7 +144,7 @@ describe('the steps of a transaction', () => {
       const beforeIncrement = tx.getInt('again')
       tx.increment('again')
       reads.push(await beforeIncrement, await tx.getInt('again'))
-      tx.put('again', 3, { context: context!, onConflict: 'auto' })
+      tx.put('again', 3, { context: context!, onConflict: 'auto', merge: { '': 'counter' } })
       tx.increment('again')
       return [...reads, ...(await Promise.all([tx.getInt('again'), tx.getInt('again')]))]
     })

@@ -22,6 +22,7 @@ import {
   write,
   type TestReplica,
 } from '../replica.ts'
+import { AS_COUNTER } from '../../versions/support.ts'
 
 /** Reads a key's logged conflicts as a leader would. */
 function conflictsOf(
@@ -68,7 +69,7 @@ describe('the conflict log', () => {
     const shard = new TestShard()
     const context = stale(shard, 'n', 10, 15)
     const id = operationId(7)
-    const reply = shard.one(write(id, put('n', int(12), { context })))
+    const reply = shard.one(write(id, put('n', int(12), { context, mergeRules: AS_COUNTER })))
     assert(reply.kind === 'written')
     const [record] = conflictsOf(shard.replica, 'n').records
     assert(record !== undefined)
@@ -101,7 +102,7 @@ describe('the conflict log', () => {
     const clashes = stale(shard, 'clashes', 1, 2)
     const reply = shard.one(
       transact([
-        put('merges', int(12), { context: merges }),
+        put('merges', int(12), { context: merges, mergeRules: AS_COUNTER }),
         put('clashes', int(3), { context: clashes, policy: 'abort' }),
       ]),
     )
@@ -116,7 +117,7 @@ describe('the conflict log', () => {
     const context = stale(shard, 'n', 10, 15)
     const id = operationId(7)
     const writeTimestamp = prepareTimestampOf(
-      shard.one(prepare(id, [put('n', int(12), { context })])),
+      shard.one(prepare(id, [put('n', int(12), { context, mergeRules: AS_COUNTER })])),
     )
     shard.replica.flush()
     const restarted = shard.replica.restarted()
@@ -135,7 +136,10 @@ describe('the conflict log', () => {
     const shard = new TestShard()
     const context = stale(shard, 'n', 10, 15)
     const id = operationId(7)
-    assert.equal(kindOf(shard.one(prepare(id, [put('n', int(12), { context })]))), 'prepared')
+    assert.equal(
+      kindOf(shard.one(prepare(id, [put('n', int(12), { context, mergeRules: AS_COUNTER })]))),
+      'prepared',
+    )
     assert.equal(kindOf(shard.one(abort(id))), 'rejected')
     assert.deepEqual(conflictsOf(shard.replica, 'n').records, [])
   })

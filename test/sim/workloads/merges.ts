@@ -1,8 +1,8 @@
 /**
  * Workload: constantly conflicting writes with contexts. No committed update may be missing from
- * the merged result, whichever version it was based on. Ints merge by difference, lists merge by
- * element, and the policy `abort` rejects. An account is deleted, expires and is created again,
- * and no edit of it may outlive its owner.
+ * the merged result, whichever version it was based on. Counts merge by difference, lists merge by
+ * element, and a plain put of an int is rejected. An account is deleted, expires and is created
+ * again, and no edit of it may outlive its owner.
  */
 import assert from 'node:assert/strict'
 import { isConflict } from '../../../src/client/wire/errors.ts'
@@ -12,6 +12,7 @@ import { retryUntilOk, startWorkers, type Worker, type Workload } from './worklo
 const KEYS = 3
 const WORKERS = 4
 const PAUSE_MS = 200
+const AS_COUNTER = { '': 'counter' } as const
 const ACCOUNT = 'account'
 
 /** Each edit adds a member with the owner that it has read. */
@@ -21,7 +22,7 @@ export class Merges implements Workload {
   readonly name = 'merges'
   private readonly world: World
   private readonly sums = Array.from({ length: KEYS }, () => ({ known: 0n, unknown: 0n }))
-  /** Number of successful writes under the policy `abort`, per key. */
+  /** Number of successful plain puts of an int, per key. */
   private readonly swaps = Array.from({ length: KEYS }, () => ({ known: 0n, unknown: 0n }))
   private readonly elements = new Map<bigint, { key: string; certain: boolean }>()
   private lastElement = 0n
@@ -96,15 +97,21 @@ export class Merges implements Workload {
     assert(!(hasEnded && isAccepted), `the account of ${value.owner} was saved after its end`)
   }
 
-  /** Reads an int, waits, and writes back a larger one, which merges with any concurrent writes. */
+  /** Reads an int, waits, and writes back a larger one, as a count that adds up with others. */
   private async add(worker: Worker, key: number): Promise<void> {
     const by = BigInt(worker.random.integer(1, 9))
-    await this.write(worker, `merged-${key}`, this.sums[key]!, by, 'auto')
+    await this.write(worker, `merged-${key}`, this.sums[key]!, by, 'auto', true)
   }
 
-  /** Likewise, but as a compare-and-swap that fails after a concurrent write. */
+  /** Likewise, but as a plain put, which fails after a concurrent write under either policy. */
   private async swap(worker: Worker, key: number): Promise<void> {
-    await this.write(worker, `swapped-${key}`, this.swaps[key]!, 1n, 'abort')
+    await this.write(
+      worker,
+      `swapped-${key}`,
+      this.swaps[key]!,
+      1n,
+      worker.random.float() < 0.5 ? 'abort' : 'auto',
+    )
   }
 
   private async write(
@@ -113,6 +120,7 @@ export class Merges implements Workload {
     books: { known: bigint; unknown: bigint },
     by: bigint,
     onConflict: 'auto' | 'abort',
+    isCount = false,
   ): Promise<void> {
     const read = await worker.ask(`read ${key}`, 2_000, () =>
       worker.client.get(key, { timeoutMs: 2_000 }),
@@ -122,16 +130,18 @@ export class Merges implements Workload {
     await this.world.pause(worker.random.integer(0, 200))
     const timeoutMs = worker.timeoutMs()
     const value = ((entry?.value as bigint | undefined) ?? 0n) + by
-    // An absent int cannot be merged, so the first writer creates it.
+    // An absent int has no context, so the first writer creates it.
     const conditions =
-      entry === undefined ? { ifAbsent: true } : { context: entry.context, onConflict }
+      entry === undefined
+        ? { ifAbsent: true }
+        : { context: entry.context, onConflict, ...(isCount && { merge: AS_COUNTER }) }
     books.unknown += by
     const ended = await worker.ask(`write ${value} to ${key}`, timeoutMs, () =>
       worker.client.put(key, value, { timeoutMs, ...conditions }).catch(conflictAsResponse),
     )
     const rejected = ended.type === 'ok' && ended.response === 'conflict'
-    if (rejected && onConflict === 'auto' && entry !== undefined) {
-      assert.fail(`${key}: ints with a context must merge`)
+    if (rejected && isCount && entry !== undefined) {
+      assert.fail(`${key}: counts with a context must merge`)
     }
     const outcome = rejected ? 'fail' : await worker.resolved(ended)
     if (outcome !== 'info') books.unknown -= by

@@ -41,7 +41,7 @@ export function addPutCommand(program: KvctlCommand): void {
   addOverwriteFlags(command)
     .option(
       '--merge <path=rule>',
-      'how to merge a field of a document: counter, max, lww, atomic, set, list or key:NAME (repeatable)',
+      'how to merge a field of a document: counter, max, lww, atomic, set, list or key:NAME (repeatable); =counter adds up the changes of an integer',
       repeated,
     )
     .option('--if-absent', 'write only if the key does not exist (otherwise exit code 4)')

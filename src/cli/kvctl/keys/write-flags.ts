@@ -16,7 +16,7 @@ export interface OverwriteFlags {
 /** Adds `--int`, `--bytes` and `--json`. */
 export function addValueFlags(command: KvctlCommand): KvctlCommand {
   return command
-    .option('--int', 'the value is a 64-bit integer, which merges as a counter')
+    .option('--int', 'the value is a 64-bit integer')
     .option('--bytes', 'the value is bytes, given as base64')
     .option(
       '--json',

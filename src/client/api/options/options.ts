@@ -143,7 +143,7 @@ export type MergeRule = 'counter' | 'max' | 'lww' | 'atomic' | 'set' | 'list' | 
 
 /**
  * Merge rules by JSON Pointer, at most 32. In a pointer, `*` matches any member or element. The
- * first match applies.
+ * first match applies, except that a pointer never hides a more specific one.
  */
 export type MergeRules = Readonly<Record<string, MergeRule>>
 
@@ -183,7 +183,10 @@ export interface PutOptions extends OverwriteOptions {
    * no value, or below cluster version 8. `OfflineSession` sets this automatically. Default: false.
    */
   readonly keepExpiry?: boolean
-  /** For a document: how to merge the fields that both sides changed. Default: no rules. */
+  /**
+   * For a document: how to merge the fields that both sides changed. For an integer,
+   * `{ '': 'counter' }` adds up both changes. Default: no rules.
+   */
   readonly merge?: MergeRules
 }
 

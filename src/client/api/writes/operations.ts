@@ -9,6 +9,7 @@ import { keyBytes, type Key } from '../../../base/ids.ts'
 import { describeValue } from '../../../base/describe-value.ts'
 import { OPERATIONS, RELATION_NAMES, RELATIONS } from '../../../net/wire/operation-table.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import { checkRulesFit, parseRules } from '../../../versions/json/rules.ts'
 import { expiryProblem } from '../../../versions/expiry.ts'
 import type { ClusterClock } from '../../dispatch/cluster-clock.ts'
 import {
@@ -179,9 +180,11 @@ export function putRequest(
   if (options[EDIT_TIMES] !== undefined) Object.assign(request, options[EDIT_TIMES])
   if (flagOf('ifAbsent', options.ifAbsent)) request.ifAbsent = true
   if (options.merge !== undefined) {
-    if (typeof request.value?.json !== 'string')
-      throw invalid('only a document can have merge rules')
     request.merge = encodeRules(options.merge)
+    if (typeof request.value?.json !== 'string') {
+      const isInteger = typeof value === 'number' || typeof value === 'bigint'
+      checkRulesFit(isInteger ? 'int' : undefined, parseRules(Object.entries(options.merge)))
+    }
   }
   addOverwrite(request, options)
   return request

@@ -20,7 +20,7 @@ const parsed = new WeakMap<Collection, readonly PathRule[]>()
  * @param collections those of the put's keyspace
  */
 export function withStoredRules(put: Put, collections: readonly Collection[]): Put {
-  if (put.value.type !== 'json' || isBlind(put)) return put
+  if ((put.value.type !== 'json' && put.value.type !== 'int') || isBlind(put)) return put
   const collection = collectionOfKey(collections, put.key)
   if (collection === undefined || collection.merge.length === 0) return put
   const stored = rulesOf(collection)

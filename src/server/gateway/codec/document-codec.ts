@@ -14,7 +14,7 @@ import {
   type EditTimes,
 } from '../../../versions/json/field-order.ts'
 import { parsePatch } from '../../../versions/json/patch-steps.ts'
-import { parseRules, type PathRule } from '../../../versions/json/rules.ts'
+import { checkRulesFit, parseRules, type PathRule } from '../../../versions/json/rules.ts'
 import { toUtf8 } from '../../../versions/json/text.ts'
 import { textBytesWithin } from '../../../versions/types/json.ts'
 import type { Value } from '../../../versions/value.ts'
@@ -72,8 +72,9 @@ export function decodeRules(
   value: Value,
   rules: readonly wire.MergeRule.$Properties[],
 ): PathRule[] {
-  if (value.type !== 'json') throw invalid('only a JSON document can have merge rules')
-  return parseRules(rules.map(({ path, rule }) => [path ?? '', rule ?? '']))
+  const parsed = parseRules(rules.map(({ path, rule }) => [path ?? '', rule ?? '']))
+  checkRulesFit(value.type, parsed)
+  return parsed
 }
 
 /**

@@ -198,7 +198,9 @@ export const watchQuery = plainQuery.extend({
 const onConflict = policy.describe('Default: the policy of the keyspace.').optional()
 const merge = z
   .record(z.string(), z.string())
-  .describe('For a document: merge rules by JSON Pointer, such as {"/visits": "counter"}.')
+  .describe(
+    'For a document: merge rules by JSON Pointer, such as {"/visits": "counter"}. For an integer whose changes add up: {"": "counter"}.',
+  )
   .optional()
 
 export const definitionBody = collectionDefinition.extend({ prefix: key.optional() })

@@ -108,7 +108,9 @@ describe('the response to a resent transaction', () => {
     value?.int ?? value?.string ?? value?.list?.elements?.map(({ string }) => string)
 
   const operationsOn = (keys: readonly Buffer[], context: Uint8Array) => [
-    { put: { key: keys[0]!, value: { int: 12n }, context } },
+    {
+      put: { key: keys[0]!, value: { int: 12n }, context, merge: [{ path: '', rule: 'counter' }] },
+    },
     { increment: { key: keys[1]!, by: 5n } },
     { listAppend: { key: keys[2]!, elements: [{ string: 'x' }] } },
     { get: { key: keys[2]! } },
