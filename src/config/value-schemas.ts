@@ -2,7 +2,6 @@
  * Schemas of the values that settings take. A value is text when it comes from a flag or the
  * environment, and may have any YAML type when it comes from a file.
  */
-import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -65,8 +64,7 @@ export function numeric(expected: string) {
 /** A path in which a leading `~` is the home directory, as in a shell. */
 export const path = z.string().transform((text, context) => {
   if (!text.startsWith('~')) return text
-  // Earlier releases took the `~` literally. A node must not silently leave its data behind.
-  if (!existsSync(text) && /^~(\/|$)/.test(text)) return join(homedir(), text.slice(1))
+  if (/^~(\/|$)/.test(text)) return join(homedir(), text.slice(1))
   const message = `${text} is ambiguous: use an absolute path, or ./${text} for a name that begins with ~`
   context.addIssue({ code: 'custom', message })
   return z.NEVER

@@ -99,8 +99,8 @@ export function valueCell(value: AnyValue): string {
 
 // ---- JSON ---------------------------------------------------------------------------------------
 
-/** The cluster checks the sizes. Earlier releases accepted a repeated tag. */
-const NOTATION = { valueBytes: Infinity, transactionBytes: Infinity, lastTagWins: true }
+/** The cluster checks the sizes. */
+const NOTATION = { valueBytes: Infinity, transactionBytes: Infinity }
 
 /** Reads valid, trimmed JSON in the notation. Throws a usage error for an invalid value. */
 export function valueOfJson(text: string): AnyValue {

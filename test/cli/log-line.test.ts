@@ -8,7 +8,7 @@ const NODE = '10.0.0.1:7400'
 describe('a log line', () => {
   function logged(write: (log: ReturnType<typeof pino>) => void): string {
     let text = ''
-    write(pino({ base: { self: 1 } }, { write: (line: string) => (text = line.trimEnd()) }))
+    write(pino({ base: null }, { write: (line: string) => (text = line.trimEnd()) }))
     return text
   }
 

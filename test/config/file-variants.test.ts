@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { decodeText } from '../../src/base/text-encoding.ts'
@@ -47,18 +47,10 @@ describe('configuration file encodings and spellings', () => {
     )
   })
 
-  it('expand ~ in paths, unless a directory of that name is in use', () => {
+  it('expand ~ in paths', () => {
     const { data, logFile } = read('data: ~/ringkv\nlogFile: ~/kvd.log')
     assert.deepEqual([data, logFile], [join(homedir(), 'ringkv'), join(homedir(), 'kvd.log')])
     assert.throws(() => read('data: ~ada/ringkv'), /use an absolute path/)
-    const before = process.cwd()
-    mkdirSync(join(directory, '~', 'ringkv'), { recursive: true })
-    process.chdir(directory)
-    try {
-      assert.throws(() => read('data: ~/ringkv'), /ambiguous/)
-    } finally {
-      process.chdir(before)
-    }
   })
 
   it('may have spaces in lists and any letter case in words', () => {

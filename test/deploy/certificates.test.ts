@@ -22,8 +22,7 @@ import type { TlsMaterial } from '../../src/security/tls-options.ts'
 import { CA, CompanyPki, HAS_OPENSSL, NODE, USER, type Issued } from '../security/company-pki.ts'
 import { Hosts, topologyOf } from './support.ts'
 
-const HOSTS = topologyOf(['a', 'b', 'c'])
-const TOPOLOGY = { ...HOSTS, cluster: { ...HOSTS.cluster, version: '0.5.0' } }
+const TOPOLOGY = topologyOf(['a', 'b', 'c'])
 
 describe('the certificates of a cluster on hosts', () => {
   let directory: string
@@ -162,16 +161,6 @@ describe('the certificates of a cluster on hosts', () => {
       const named = pki.issue('RingKV test', CA)
       startWith([named], named.keyFile)
       assert.equal(folder.remove(), false)
-    })
-
-    it('are not given to a release that needs a root that is missing', async () => {
-      const older = { ...TOPOLOGY, cluster: { ...TOPOLOGY.cluster, version: '0.4.0' } }
-      const supplied = { certificate: issuing.file, key: issuing.keyFile }
-      await assert.rejects(
-        rotateAuthority(older, folder, 1, distribute, supplied),
-        /without its root/,
-      )
-      assert.equal(authorities().length, 1)
     })
 
     it('are only verified if there is no CA key', async () => {

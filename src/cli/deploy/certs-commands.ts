@@ -4,7 +4,6 @@ import { settleInParallel } from '../../base/parallel.ts'
 import { quoted } from '../../base/printable.ts'
 import { awaitPresented } from '../../deploy/certificates/await-presented.ts'
 import { hostFileOf } from '../../deploy/certificates/folder.ts'
-import { checkTrustedBy } from '../../deploy/certificates/older-releases.ts'
 import { Rotation, type AuthorityFiles } from '../../deploy/certificates/rotation.ts'
 import { planCertificates, type CertificateOf } from '../../deploy/plan/certificate-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
@@ -189,7 +188,6 @@ function planOf({ topology, hosts }: DeploySession, states: States, certificateO
 async function distribute(session: DeploySession, certificateOf: CertificateOf): Promise<void> {
   const { remote, hosts, parallel, certificates } = session
   await certificates.verify(hosts)
-  checkTrustedBy(session.topology.cluster.version, certificates.userFiles.ca)
   const states = await inspectHosts(remote, hosts, parallel)
   const backup = await backupCertificateSteps(session, certificateOf)
   // The backup service goes first, since only the nodes' files reveal an interrupted rotation step.

@@ -1,8 +1,8 @@
 /** Parses and formats the lines of a node's log, which pino writes as JSON. */
 import { levels } from 'pino'
 
-/** Fields present in every line: pino's own, and `self`, which repeats the node id in `node`. */
-const COMMON = ['level', 'time', 'self', 'msg']
+/** The fields that pino adds to every line. */
+const COMMON = ['level', 'time', 'msg']
 
 export interface LogLine {
   /** The address of the node. */

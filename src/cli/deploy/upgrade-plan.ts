@@ -1,6 +1,5 @@
 /** Decides what an upgrade installs and which nodes it restarts. */
 import { existsSync } from 'node:fs'
-import { checkTrustedBy } from '../../deploy/certificates/older-releases.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { reachedOn } from '../../deploy/plan/host-state.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
@@ -51,7 +50,6 @@ export async function planUpgrade(
   const build = program === undefined ? builds[0] : program.build
   const reached = [await reachedVersion(session), ...reachedOn(states)]
   checkVersions({ label: version, build, file: program?.file, reached })
-  if (session.tls !== undefined) checkTrustedBy(build?.release ?? version, session.tls.ca)
   const left = nodesWithout({ version, build }, hosts, states, running).map((node) => node.address)
   const changing = hostsWith(hosts, (address) => left.includes(address))
   return { build, steps: installPlan(changing, states, version, program), left }

@@ -22,7 +22,6 @@ import { certificatesIn } from '../../security/pem.ts'
 import { readPrivate, readPublic } from '../../security/private-file.ts'
 import type { CertificateStore, StoredCertificate } from '../../security/store.ts'
 import type { TlsMaterial } from '../../security/tls-options.ts'
-import { checkTrustedBy } from './older-releases.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 
 const DAY_MS = 24 * 3600 * 1000
@@ -75,7 +74,6 @@ export class CertificateFolder {
       }
     }
     await this.verify(hosts)
-    checkTrustedBy(cluster.version, this.userFiles.ca)
   }
 
   /** Throws `NOT_FOUND` if a host or the first user lacks a certificate or a key. */

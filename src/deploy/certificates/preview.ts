@@ -8,7 +8,6 @@ import { AUTHORITY_FILE } from '../../security/file-names.ts'
 import { commonNameOf } from '../../security/pem.ts'
 import type { Topology } from '../topology/topology.ts'
 import { authorityNameOf, CERTIFICATE_VALIDITY_MS, type CertificateFolder } from './folder.ts'
-import { checkTrustedBy } from './older-releases.ts'
 
 /** Returns a sentence that says where the certificates come from. Throws if they cannot work. */
 export async function previewCertificates(
@@ -20,7 +19,6 @@ export async function previewCertificates(
     return `a new CA, ${quoted(authorityNameOf(cluster.name))}, is created in ${folder.path}`
   }
   const authorities = folder.fileOf(AUTHORITY_FILE)
-  checkTrustedBy(cluster.version, authorities)
   if (!folder.canSign) {
     await folder.verify(hosts)
     return `the certificates in ${folder.path} are used as they are, since there is no CA key`

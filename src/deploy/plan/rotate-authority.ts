@@ -1,7 +1,6 @@
 /** Runs one step of a CA rotation; see certificates/rotation.ts. */
 import type { TlsMaterial } from '../../security/tls-options.ts'
 import type { CertificateFolder } from '../certificates/folder.ts'
-import { checkTrustedBy } from '../certificates/older-releases.ts'
 import { Rotation, type AuthorityFiles } from '../certificates/rotation.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 import { planCertificates, type CertificateOf } from './certificate-plan.ts'
@@ -47,10 +46,7 @@ export async function rotateAuthority(
 ): Promise<void> {
   const rotation = new Rotation(folder)
   const current: CertificateOf = (host) => folder.of(host)
-  if (supplied !== undefined) {
-    checkTrustedBy(topology.cluster.version, supplied.certificate)
-    if (rotation.startedStep() > 0) rotation.checkSecond(supplied)
-  }
+  if (supplied !== undefined && rotation.startedStep() > 0) rotation.checkSecond(supplied)
   if (step !== 3) rotation.setUnfinishedStep(step)
   if (step === 1) {
     if (rotation.startedStep() === 0) await rotation.trustSecond(topology.cluster.name, supplied)

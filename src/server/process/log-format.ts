@@ -70,8 +70,7 @@ export class LogFormat {
   }
 
   private json(node: Self, { level, message, fields }: LogEntry, textMax: number): string {
-    // Programs that read the logs of earlier releases know the node's id as `self`.
-    const all = Object.assign({ node, self: node }, fields, { node })
+    const all = Object.assign({ node }, fields, { node })
     this.logger[level](all, isSecret('', message) ? REDACTED : truncated(message, textMax))
     return printableJson(this.written)
   }

@@ -20,8 +20,6 @@ type Tagged = readonly [tag: string, enclosed: string]
 interface NotationOptions {
   readonly valueBytes: number
   readonly transactionBytes: number
-  /** Whether `{"int": "1", "int": "2"}` is 2, and not a document with a duplicate name. */
-  readonly lastTagWins?: boolean
 }
 
 const TAGS: ReadonlySet<string> = new Set(['int', 'bytes', 'json'])
@@ -98,8 +96,7 @@ export class NotationReader {
     let tagged = UNTAGGED
     for (let more = reader.open('}'); more; more = reader.next('}')) {
       const tag = reader.name()
-      const isRepeat = this.options.lastTagWins === true && tag === tagged[0]
-      if (!TAGS.has(tag) || (tagged !== UNTAGGED && !isRepeat)) return UNTAGGED
+      if (!TAGS.has(tag) || tagged !== UNTAGGED) return UNTAGGED
       tagged = [tag, yield* reader.raw()]
     }
     return tagged

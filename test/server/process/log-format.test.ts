@@ -14,9 +14,9 @@ const lineOf = (message: string, fields = {}): string =>
 const parse = (line: string): Line => JSON.parse(line) as Line
 
 describe('a log line', () => {
-  it('names this node in `node` and `self`, whatever the fields say', () => {
-    const { level, node, self, peerNode } = parse(lineOf('m', { node: 2, peerNode: 3 }))
-    assert.deepEqual([level, node, self, peerNode], [40, 7, 7, 3])
+  it('names this node in `node`, whatever the fields say', () => {
+    const { level, node, peerNode } = parse(lineOf('m', { node: 2, peerNode: 3 }))
+    assert.deepEqual([level, node, peerNode], [40, 7, 3])
   })
 
   it('escapes control characters, and keeps them and HTML as text', () => {
