@@ -2,7 +2,8 @@
 # Runs a program of this installation, such as kvd, with the bundled Node.js or else the system's.
 # The program takes over this process, and with it the process id and the signals.
 set -eu
-root=$(cd "$(dirname "$0")/../.." && pwd -P)
+# PATH may have no other program, so this uses only what is built into the shell.
+root=$(cd "${0%"${0##*/}"}../.." && pwd -P)
 program=$1
 shift
 script=$root/dist/cli/$program.js
@@ -19,7 +20,7 @@ if ! option=$(
 ); then
   option=
   if ! said=$("$node" --version 2>&1); then
-    cause=$(printf '%s\n' "$said" | head -n 1)
+    cause=$(printf '%s\n' "$said" | { read -r line && printf %s "$line"; })
     echo "kvd: unsupported system: Node.js does not start ($cause); kvd needs Linux on x86-64 or arm64, with glibc 2.34 or later and libatomic" >&2
     exit 77
   fi

@@ -37,8 +37,8 @@ describe('a kvctl dev cluster', () => {
   })
 
   function start(...args: string[]): Child {
-    // The harness would otherwise choose the size of the log files.
-    const environment = { RINGKV_LOG_FILE_SIZE: undefined }
+    // The harness would otherwise choose the size of the log files. The PATH has no program.
+    const environment = { RINGKV_LOG_FILE_SIZE: undefined, PATH: directory }
     return new Child(kvctlProgram(), ['dev', '--shards', '2', ...args], {
       cwd: directory,
       environment,
