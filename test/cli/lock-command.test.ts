@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { KvctlCommand } from '../../src/cli/kvctl/common/command.ts'
 import type { Environment } from '../../src/cli/kvctl/common/session.ts'
-import { checkLockArguments } from '../../src/cli/kvctl/keys/lock-arguments.ts'
 import { addLockCommand } from '../../src/cli/kvctl/keys/lock-command.ts'
 
 function programOf(line: string) {
@@ -14,11 +13,9 @@ function programOf(line: string) {
   program.option('--keyspace <name>').option('-o, --output <format>')
   program.configureOutput({ writeErr: write, writeOut: write })
   addLockCommand(program, {} as Environment, args)
-  const options = [...program.options, ...program.commands[0]!.options]
   return {
     output,
     parse: () => program.parse(args, { from: 'user' }),
-    warning: () => checkLockArguments(args, options),
   }
 }
 
@@ -47,21 +44,18 @@ describe('the arguments of kvctl lock', () => {
     programOf('lock name -- migrate --help --version').parse()
   })
 
-  it('cause a warning for everything that kvctl takes from the command', () => {
+  it('are a usage error if kvctl would take one from the command', () => {
     for (const [rest, taken] of [
       ['purge --keyspace staging', '--keyspace'],
-      ['curl -ofile --wait=1s url', '-o, --wait'],
-      ['helm --wait --keyspace a', '--wait, --keyspace'],
+      ['purge all --keyspace=staging', '--keyspace'],
+      ['curl -ofile url', '-o'],
+      ['helm --wait 1s', '--wait'],
       ['git log -- --ttl', '--'],
     ]) {
-      assert(programOf(`lock name ${rest}`).warning()?.startsWith(`kvctl takes ${taken} for`))
+      const message = new RegExp(`^${taken} follows the command, which was not run`)
+      assert.throws(programOf(`lock name ${rest}`).parse, { exitCode: 2, message })
     }
-    for (const line of [
-      '-o json lock --ttl 1s name --keyspace a make report',
-      'lock name -- purge --keyspace staging',
-      'put key value --keyspace a --help',
-    ]) {
-      assert.equal(programOf(line).warning(), undefined)
-    }
+    programOf('-o json lock --ttl 1s name --keyspace a make report').parse()
+    programOf('lock name -- purge --keyspace staging').parse()
   })
 })

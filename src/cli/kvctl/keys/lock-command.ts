@@ -52,10 +52,7 @@ Examples:
     .run((session, name: string, command: string[], flags: LockFlags) =>
       runLocked(session, name, command, flags),
     )
-  const check = (): void => {
-    const warning = checkLockArguments(args, [...program.options, ...lock.options])
-    if (warning !== undefined) process.stderr.write(`warning: ${warning}\n`)
-  }
+  const check = (): void => checkLockArguments(args, [...program.options, ...lock.options])
   // The program acts on --version before it selects a command.
   program.hook('preSubcommand', check)
   if (program instanceof EventEmitter) program.prependListener('option:version', check)
