@@ -24,6 +24,7 @@ export type JsonValue = JsonScalar | readonly JsonScalar[] | { readonly json: Js
 
 /** The flags that select an argument's type. The default is text. */
 export interface ValueFlags {
+  readonly text?: boolean
   readonly int?: boolean
   /** Base64. */
   readonly bytes?: boolean
@@ -35,11 +36,8 @@ export interface ValueFlags {
 
 /** Throws a usage error if the text does not match the flag, or if several flags are set. */
 export function parseValue(text: string, flags: ValueFlags): AnyValue {
-  const chosen = [flags.int, flags.bytes, flags.json, flags.document].filter(
-    (flag) => flag === true,
-  )
-  if (chosen.length > 1)
-    throw usageError('specify only one of --int, --bytes, --json and --document')
+  if (typesOf(flags).length > 1)
+    throw usageError(`specify only one of ${typesOf(flags).join(' and ')}`)
   if (flags.document === true) return parseDocument(text)
   if (flags.int === true) return intOfText(text)
   if (flags.bytes === true) return bytesOfBase64(text)
@@ -50,6 +48,15 @@ export function parseValue(text: string, flags: ValueFlags): AnyValue {
     throw usageError(`--json: ${messageOf(error)}`)
   }
   return valueOfJson(text.trim())
+}
+
+export function statesType(flags: ValueFlags): boolean {
+  return typesOf(flags).length > 0
+}
+
+function typesOf(flags: ValueFlags): string[] {
+  const names = ['text', 'int', 'bytes', 'json', 'document'] as const
+  return names.filter((name) => flags[name] === true).map((name) => `--${name}`)
 }
 
 /** Like `parseValue`, for a list element. */

@@ -288,6 +288,18 @@ describe('kvctl with documents', () => {
     assert.equal(await tracker('count'), '5')
   })
 
+  it('stores the text of an object in a collection only if a flag states its type', async () => {
+    await kvctl('collection define memos --prefix memo:')
+    const text = '{"a":1}'
+    for (const line of [`put memo:1 '${text}'`, `txn "put memo:1 '{}'"`]) await kvctl(line, 2)
+    await kvctl('get memo:1', 3)
+    await kvctl(`put memo:1 '${text}' --text`)
+    await kvctl(`txn "put memo:2 '{}' --text"`)
+    await kvctl(`put memo:3 '${JSON.stringify(text)}' --json`)
+    await kvctl(`put outside '${text}'`)
+    assert.equal(JSON.parse(await kvctl('get memo:1 -o json')).value, text)
+  })
+
   it('suggests --file for a path in place of a name, but accepts a collection of that name', async () => {
     for (const path of ['o.yaml', 'o.JSON', './o', '-'])
       assert.match(await kvctl(`collection define ${path}`, 2), /put --file before its path/)
@@ -364,13 +376,12 @@ describe('kvctl with documents', () => {
     await kvctl('count shops zip --equals 10115 --gte soon', 2)
     const write = sinon.stub(process.stderr, 'write')
     try {
-      for (const key of ['shop:2', 'elsewhere']) await kvctl(`put ${key} '{"zip":"1"}'`)
       await kvctl('count shops at --gte -1h')
       await kvctl('count shops zip --gte -1h')
       await kvctl("collection define shops --index 'late=/at desc'")
     } finally {
       write.restore()
     }
-    assert.match(write.args.join(''), /^.*--json\n.*as text.*\n.*with equals\n.*"reverse"\n$/)
+    assert.match(write.args.join(''), /^.*as text.*\n.*with equals\n.*"reverse"\n$/)
   })
 })

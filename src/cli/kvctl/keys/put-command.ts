@@ -6,9 +6,9 @@ import { keyOfArgument } from '../../../syntax/key-names.ts'
 import { readInput, textOfBytes, textOfFile } from '../../../syntax/strict-text.ts'
 import { parseTime } from '../../../syntax/times.ts'
 import { parseDuration } from '../../../syntax/units.ts'
-import { parseValue, type ValueFlags } from '../../../syntax/values.ts'
+import { parseValue, statesType, type ValueFlags } from '../../../syntax/values.ts'
 import { expiryProblem } from '../../../versions/expiry.ts'
-import { warnOfObjectText } from './stored-collections.ts'
+import { objectTextCheck } from './stored-collections.ts'
 import { runTraced, TRACE_FLAG, type TraceFlags } from './trace.ts'
 import {
   addOverwriteFlags,
@@ -34,10 +34,12 @@ export function addPutCommand(program: KvctlCommand): void {
     .description(
       'set the value of a key (as text unless --int, --bytes, --json or --document is given)',
     )
-  addValueFlags(command).option(
-    '--document',
-    'the value is a JSON document, even if it is a string, an integer or an array',
-  )
+  addValueFlags(command)
+    .option(
+      '--document',
+      'the value is a JSON document, even if it is a string, an integer or an array',
+    )
+    .option('--text', 'the value is text, even if it looks like a JSON object in a collection')
   addOverwriteFlags(command)
     .option(
       '--merge <path=rule>',
@@ -70,6 +72,7 @@ Examples:
       const key = keyOfArgument(name)
       const value = putValue(text, flags)
       const kv = await session.kv()
+      if (!statesType(flags)) await objectTextCheck(session, '--text')(key, value)
       const options: PutOptions = {
         ...overwriteOptions(flags),
         ...(flags.merge === undefined ? {} : { merge: parseMergeRules(flags.merge) }),
@@ -83,7 +86,6 @@ Examples:
         () => kv.put(key, value, options),
         (result, trace) => printWrite(output, key, result, trace),
       )
-      await warnOfObjectText(session, key, value)
     })
 }
 
@@ -102,7 +104,8 @@ function putValue(text: string | undefined, flags: PutFlags): ReturnType<typeof 
   }
   if (text !== undefined) throw usageError('specify a value or --from-file, not both')
   const content = readInput(flags.fromFile)
-  if (flags.bytes === true && (flags.int ?? flags.json ?? flags.document) !== true) return content
+  if (flags.bytes === true && (flags.text ?? flags.int ?? flags.json ?? flags.document) !== true)
+    return content
   const what = flags.fromFile === '-' ? 'standard input' : flags.fromFile
   // Editors on Windows start JSON files with a byte order mark.
   if (flags.json ?? flags.document)

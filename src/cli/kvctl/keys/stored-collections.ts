@@ -3,15 +3,17 @@ import { collectionOfKey, type CollectionSpec } from '../../../model/collections
 import { hasCode } from '../../../base/errors.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyBytes } from '../../../base/ids.ts'
-import { looksLikeObject, objectTextWarning } from '../../../model/object-text.ts'
+import { looksLikeObject, objectTextProblem } from '../../../model/object-text.ts'
 import { toKeyBound, type KeyInput } from '../../../client/wire/keys.ts'
 import { decodeCollection } from '../../../net/wire/index-definitions.ts'
 import type { CliSession } from '../common/session.ts'
-import { printWarning } from '../output/warnings.ts'
 
 /** None if the cluster refuses to tell, since the command's own request has the better error. */
-export async function storedCollections(session: CliSession): Promise<CollectionSpec[]> {
-  const request = { keyspace: session.keyspace, withoutProgress: true }
+export async function storedCollections(
+  session: CliSession,
+  keyspace = session.keyspace,
+): Promise<CollectionSpec[]> {
+  const request = { keyspace, withoutProgress: true }
   try {
     return (await session.admin().call('ListCollections', request)).collections.map(
       decodeCollection,
@@ -40,15 +42,19 @@ export async function keysOfCollection(
   return { prefix: keyBytes((await storedCollection(session, name)).prefix) }
 }
 
-/** Never fails, because the value has been written. */
-export async function warnOfObjectText(
-  session: CliSession,
-  key: KeyInput,
-  value: unknown,
-): Promise<void> {
-  if (typeof value !== 'string' || !looksLikeObject(value)) return
-  const collections = await storedCollections(session).catch(() => [])
-  const collection = collectionOfKey(collections, toKeyBound(key, 'the key'))
-  if (collection !== undefined)
-    printWarning(objectTextWarning(collection.name, 'put the object with --json'))
+/**
+ * Returns a check for values whose type was not stated. It throws a usage error for the text of a
+ * JSON object in a collection.
+ * @param textFlag the option that stores such text as it is
+ */
+export function objectTextCheck(session: CliSession, textFlag: string) {
+  const byKeyspace = new Map<string, Promise<CollectionSpec[]>>()
+  return async (key: KeyInput, value: unknown, keyspace = session.keyspace): Promise<void> => {
+    if (!looksLikeObject(value)) return
+    if (!byKeyspace.has(keyspace)) byKeyspace.set(keyspace, storedCollections(session, keyspace))
+    const collection = collectionOfKey(await byKeyspace.get(keyspace)!, toKeyBound(key, 'the key'))
+    if (collection === undefined) return
+    const remedy = `add --json to store a document, or ${textFlag} to store a string`
+    throw usageError(objectTextProblem(collection.name, remedy))
+  }
 }

@@ -14,12 +14,14 @@ import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
 import { nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import { readInput, textOfFile } from '../../../syntax/strict-text.ts'
+import { objectTextCheck } from './stored-collections.ts'
 import { runTraced, TRACE_FLAG, type TraceFlags, type TraceSpan } from './trace.ts'
 import {
   operationsHelp,
   parseCondition,
   parseOperation,
   parseScript,
+  untypedPuts,
   type Script,
 } from './txn-parser.ts'
 import { displayValue, jsonOfValue } from '../../../syntax/values.ts'
@@ -76,6 +78,9 @@ export function addTransactionCommand(program: KvctlCommand): void {
         setOutputRole('delivery')
       }
       const kv = await session.kv()
+      const check = objectTextCheck(session, '--text')
+      for (const put of [...script.then, ...script.else])
+        if (put.op === 'put' && untypedPuts.has(put)) await check(put.key, put.value)
       const { output } = session
       const result = await runTraced(
         { ...flags, output, dispatcher: kv.dispatcher },

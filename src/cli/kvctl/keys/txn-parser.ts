@@ -24,7 +24,7 @@ import { parsePatchText } from './patch-command.ts'
 import { parsePositions } from './queue-commands.ts'
 import { splitWords, trimBlanks, type Word } from './shell-words.ts'
 import { parseMoment } from '../../../syntax/times.ts'
-import { parseElement, parseValue, type ValueFlags } from '../../../syntax/values.ts'
+import { parseElement, parseValue, statesType, type ValueFlags } from '../../../syntax/values.ts'
 import { parseCount, parseDuration } from '../../../syntax/units.ts'
 
 export interface Script {
@@ -64,9 +64,9 @@ const PATCH: Omit<Syntax, 'usage'> = {
 
 const SYNTAX: Readonly<Record<OperationName, Syntax>> = {
   put: {
-    usage: 'put KEY VALUE [--int|--bytes|--json|--document] [--if-absent] [--ttl 10s]',
+    usage: 'put KEY VALUE [--text|--int|--bytes|--json|--document] [--if-absent] [--ttl 10s]',
     words: [1, 1, 'needs a key and one value (quote values with spaces)'],
-    flags: ['--int', '--bytes', '--json', '--document', '--if-absent', '--ttl'],
+    flags: ['--text', '--int', '--bytes', '--json', '--document', '--if-absent', '--ttl'],
     parse: ([text], flags) => ({ value: parseValue(text!, valueFlags(flags)) }),
   },
   get: { usage: 'get KEY', words: KEY_ONLY },
@@ -111,6 +111,9 @@ export function operationsHelp(): string {
 
 const FLAGS = new Set(Object.values(SYNTAX).flatMap(({ flags = [] }) => flags))
 
+/** The puts whose value is text only because no flag states its type. */
+export const untypedPuts = new WeakSet<Operation<AnyValueInput>>()
+
 /** Parses one operation. Throws a usage error that quotes the line. */
 export function parseOperation(line: string): Operation<AnyValueInput> {
   const { words, flags } = partsOf(splitWords(line), line)
@@ -129,7 +132,14 @@ export function parseOperation(line: string): Operation<AnyValueInput> {
     if (!allowed.includes(flag)) throw syntaxError(line, `${name} does not accept ${flag}`)
   }
   if (rest.length < least || rest.length > most) throw syntaxError(line, `${name} ${problem}`)
-  return { op, key, ...parse?.(rest, flags), ...putOptions(flags) } as Operation<AnyValueInput>
+  const operation = {
+    op,
+    key,
+    ...parse?.(rest, flags),
+    ...putOptions(flags),
+  } as Operation<AnyValueInput>
+  if (op === 'put' && !statesType(valueFlags(flags))) untypedPuts.add(operation)
+  return operation
 }
 
 /** Parses one condition. Throws a usage error that shows the valid forms. */
@@ -198,6 +208,7 @@ function partsOf(all: readonly Word[], line: string): { words: string[]; flags: 
 
 function valueFlags(flags: Flags): ValueFlags {
   return {
+    text: flags.has('--text'),
     int: flags.has('--int'),
     bytes: flags.has('--bytes'),
     json: flags.has('--json'),

@@ -37,7 +37,6 @@ export const written = z.object({
   timestamp,
   value: value.optional(),
   context: context.optional(),
-  warnings,
 })
 
 export const collection = z.object({

@@ -1,8 +1,8 @@
 /** The routes that write one key. */
 import type { z } from 'zod'
 import { collectionOfKey } from '../../../model/collections.ts'
-import { looksLikeObject, objectTextWarning } from '../../../model/object-text.ts'
-import { hasCode } from '../../../base/errors.ts'
+import { looksLikeObject, objectTextProblem } from '../../../model/object-text.ts'
+import { hasCode, invalid } from '../../../base/errors.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import type { Sliced } from '../../../base/sliced.ts'
 import { patchField } from '../../../net/wire/patch-codec.ts'
@@ -15,7 +15,7 @@ import { writeHeaderOf } from './operation-header.ts'
 import { fieldsOf, microsOf } from './operations.ts'
 import { preconditionFailed, preconditionOfWrite, type Precondition } from './preconditions.ts'
 import { VALUE_CONTENT } from './read-routes.ts'
-import { detailsOf, JSON_TYPE, jsonReply, warningsOf, type Headers, type Reply } from './replies.ts'
+import { detailsOf, JSON_TYPE, jsonReply, type Headers, type Reply } from './replies.ts'
 import { mergeBody, patchQuery, putQuery, rawJson, writeQuery } from './request-schemas.ts'
 import * as responses from './response-schemas.ts'
 import { writtenOf, type Written } from './results.ts'
@@ -50,12 +50,10 @@ export const putRoute: Route<z.infer<typeof putQuery>> = {
       type === NOTATION_TYPE
         ? await exchange.sliced(valueInNotation(request))
         : valueOfBody(type, body)
+    if (type !== NOTATION_TYPE) checkObjectText(request, value)
     const written = await write(request, 'put', { value, ttlMicros: microsOf(query.ttlMs) })
     // A document is stored in its canonical form, which is not the representation that was sent.
-    return replyOf(
-      { ...written, ...warningsOf([textWarning(request, value)]) },
-      typeof value.json !== 'string',
-    )
+    return replyOf(written, typeof value.json !== 'string')
   },
 }
 
@@ -118,14 +116,16 @@ function* valueInNotation({ exchange, body }: WriteRequest): Sliced<wire.Value.$
 }
 
 /** `fetch` sends a string as text/plain unless it is told otherwise. */
-function textWarning(
+function checkObjectText(
   { exchange, keyspace, key }: WriteRequest,
   { string: text }: wire.Value.$Properties,
-): string | undefined {
-  if (!text || !looksLikeObject(text)) return undefined
+): void {
+  if (!looksLikeObject(text)) return
   const collections = exchange.options.cluster.view.keyspaceNamed(keyspace)?.collections ?? []
   const collection = collectionOfKey(collections, keyOfBytes(key))
-  return collection && objectTextWarning(collection.name, `send the object as ${JSON_TYPE}`)
+  if (collection === undefined) return
+  const remedy = `send a document as ${JSON_TYPE}, or a string as ${NOTATION_TYPE}`
+  throw invalid(objectTextProblem(collection.name, remedy))
 }
 
 function replyOf(written: Written, hasTag = false): Reply {

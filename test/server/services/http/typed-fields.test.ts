@@ -72,15 +72,20 @@ describe('a collection with typed fields over HTTP', () => {
     assert.equal((await api.ok(`${line}&cursor=${cursor}`)).json.rows[0].key, 'c:2')
   })
 
-  it('warns of ranges on a field without a type, and of JSON that is sent as text', async () => {
+  it('warns of ranges on a field without a type', async () => {
     assert.match(await warningsOf(query('plain&lt=%22x%22')), /has a type/)
     assert.match(await warningsOf('GET /count?collection=c&index=plain&gt=5'), /has a type/)
     assert.match(await warningsOf(query('plain&gt=%221999-03-01T00:00Z%22')), /as text/)
     assert.equal(await warningsOf(query('plain&gt=%221999-03-01T00:00:00.000Z%22')), '')
+  })
+
+  it('refuses a JSON object that is sent to a collection as text', async () => {
     const put = (key: string) =>
       api.send(`PUT /keys/${key}`, '{"a":1}', { 'content-type': 'text/plain' })
-    assert.match((await put('c:4')).json.warnings[0], /stored as a string/)
-    assert.equal((await put('other')).json.warnings, undefined)
+    const { status, json } = await put('c:4')
+    assert.deepEqual([status, (await api.send('GET /keys/c:4')).status], [400, 404])
+    assert.match(json.detail, /send a document as application\/json/)
+    assert.equal((await put('other')).status, 200)
   })
 
   it('accepts the definition that it returns', async () => {
