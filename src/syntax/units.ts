@@ -20,6 +20,13 @@ export function parseDuration(text: string, bareMs = 1000): number {
   throw usageError(`${quoted(text)} is not a duration; use for example 500ms, 10s, 5m, 2h or 7d`)
 }
 
+/** For a duration that deletes data, where a number of days must not be taken for seconds. */
+export function requireUnit(text: string, flag: string): void {
+  const number = text.trim()
+  if (/^-?[\d.\s]+$/.test(number))
+    throw usageError(`${flag} needs a unit, as in ${number}s, ${number}h or ${number}d`)
+}
+
 /** Parses `500`, `64MiB` or `1.5GiB` into bytes. Throws a usage error for anything else. */
 export function parseBytes(text: string): number {
   const bytes = sizeOf(text)

@@ -9,13 +9,10 @@ describe('the file of a collection definition', () => {
   before(() => void (directory = mkdtempSync(join(tmpdir(), 'ringkv-definition-'))))
   after(() => rmSync(directory, { recursive: true }))
 
-  let warnings: string[] = []
-
   function prefixOf(text: string): string {
-    warnings = []
     const path = join(directory, 'c.yaml')
     writeFileSync(path, text)
-    return String(readDefinition(path, (it) => warnings.push(it)).prefix)
+    return String(readDefinition(path).prefix)
   }
 
   it('refuses a prefix that YAML would read as empty', () => {
@@ -27,10 +24,9 @@ describe('the file of a collection definition', () => {
       )
   })
 
-  it('keeps curly quotation marks and slashes in plain text, with a warning', () => {
+  it('refuses curly quotation marks and comments in plain text', () => {
     for (const prefix of ['“user:”', '‘u/’', '„u“', '«u»', '‘ohana/', 'u/ // users']) {
-      assert.equal(prefixOf(`prefix: ${prefix}`), prefix)
-      assert.match(warnings.join(), /:1:9: (curly|a comment begins with #)/, prefix)
+      assert.throws(() => prefixOf(`prefix: ${prefix}`), /:1:9: (curly|a comment begins)/, prefix)
     }
     assert.throws(() => prefixOf('{“prefix”: “u”}'), /:1:2: curly/)
   })
@@ -42,7 +38,7 @@ describe('the file of a collection definition', () => {
       'prefix: |-\n  “u”': '“u”',
       'prefix: u\nindexes:\n  a:\n    - path: /a\n      type: !!null': 'u',
     }))
-      assert.deepEqual([prefixOf(text), warnings], [prefix, []], text)
+      assert.equal(prefixOf(text), prefix, text)
   })
 
   it('explains a comment of JavaScript, and a second document', () => {

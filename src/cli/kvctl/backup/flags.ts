@@ -2,7 +2,7 @@
 import type { KvctlCommand } from '../common/command.ts'
 import { BACKUP_RATE_MIN, BACKUP_WORKERS_MAX } from '../../../base/backup-limits.ts'
 import { usageError } from '../../../base/exit.ts'
-import { parseBytes, parseCount, parseDuration } from '../../../syntax/units.ts'
+import { parseBytes, parseCount, parseDuration, requireUnit } from '../../../syntax/units.ts'
 
 export interface RepositoryFlags {
   readonly keyFile?: string
@@ -46,7 +46,7 @@ export function parseTransfer(flags: TransferFlags): { workers: number; bytesPer
 
 /** Parses a duration into whole milliseconds. The unit is required: `--keep 14` is not 14 s. */
 export function parsePeriod(text: string, flag: string, leastMs: number): number {
-  if (/^[\d.\s]+$/.test(text)) throw usageError(`${flag} needs a unit, as in 10s, 6h or 14d`)
+  requireUnit(text, flag)
   const ms = Math.round(parseDuration(text))
   if (ms < leastMs) throw usageError(`${flag} must be at least ${leastMs / 1000}s`)
   return ms

@@ -14,11 +14,10 @@ import {
 } from '../../../base/backup-limits.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { printable, quoted } from '../../../base/printable.ts'
-import { confirmBareSeconds } from '../common/bare-seconds.ts'
 import { CliError, EXIT_FAILED, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import { counted } from '../../../syntax/counted.ts'
-import { formatTimestamp, parseTime } from '../../../syntax/times.ts'
-import { formatBytes } from '../../../syntax/units.ts'
+import { parseTime } from '../../../syntax/times.ts'
+import { formatBytes, requireUnit } from '../../../syntax/units.ts'
 import { parsePeriod, parseTransfer, type RepositoryFlags, type TransferFlags } from './flags.ts'
 import { contenderOf, type Job } from './job.ts'
 import { describeManifest, intervalData, manifestData, printIntervals } from './layouts.ts'
@@ -137,13 +136,10 @@ export async function expireRepository(
 ): Promise<void> {
   const { output } = job.session
   const { plan: isPlan = false } = flags
+  // A number without a sign is a timestamp.
+  if (flags.before.startsWith('-')) requireUnit(flags.before, '--before')
   const before = parseTime(flags.before, systemClock.wallMicros())
   const repository = await job.open(location, flags)
-  // A number without a sign is a timestamp.
-  if (flags.before.startsWith('-')) {
-    const question = isPlan ? undefined : `Delete the backups before ${formatTimestamp(before)}?`
-    await confirmBareSeconds(job.session, { flag: '--before', text: flags.before, question })
-  }
   const lock = isPlan
     ? undefined
     : await WriterLock.acquire(repository, job.runtime, contenderOf('kvctl backup expire')).catch(

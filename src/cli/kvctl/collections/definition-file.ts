@@ -15,16 +15,12 @@ import { encodeIndex } from '../../../net/wire/index-definitions.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOfBase64 } from '../../../syntax/exact-json.ts'
 import { readInput, textOfFile } from '../../../syntax/strict-text.ts'
-import { printWarning } from '../output/warnings.ts'
 
 const QUOTE_ADVICE = 'put text that begins with !, &, | or > in quotation marks'
 const EMPTY_TYPES = ['tag:yaml.org,2002:str', 'tag:yaml.org,2002:null']
 const CURLY_QUOTES = /^[“”„‘’‚«»].*[“”‘’«»]$|^[“„‘]/s
 
-export function readDefinition(
-  path: string,
-  warn: (text: string) => void = printWarning,
-): wire.DefineCollectionRequest.$Properties {
+export function readDefinition(path: string): wire.DefineCollectionRequest.$Properties {
   const what = path === '-' ? 'standard input' : path
   const text = textOfFile(readInput(path), what, 'save it as UTF-8')
   if (/^collection {2}/.test(text))
@@ -33,21 +29,18 @@ export function readDefinition(
     )
   const yaml = parseYaml(text)
   const { data, problems } = yaml
-  const doubts = doubtfulScalars(yaml)
   const parsed = collectionDefinition.safeParse(data)
-  const isValid = problems.length === 0 && parsed.success
-  const misread = doubts.find(({ isEmptyPrefix }) => isEmptyPrefix || !isValid)
-  if (misread !== undefined) throw usageError(`${what}:${misread.problem}`)
+  const [doubt] = doubtfulScalars(yaml)
+  if (doubt !== undefined) throw usageError(`${what}:${doubt}`)
   if (problems.length > 0) {
     const advice = /prefix: +[^\s'"]+:\s/.test(text)
       ? '; put a prefix that ends with a colon in quotation marks'
       : ''
     throw usageError(`${what}:${problems[0]}${advice}`)
   }
-  for (const { problem } of doubts) warn(`${what}:${problem}`)
   for (const { code, pos } of yaml.document.warnings) {
     if (code === 'TAG_RESOLVE_FAILED')
-      warn(`${what}:${yaml.placeAt(pos[0])}: the tag is ignored; ${QUOTE_ADVICE}`)
+      throw usageError(`${what}:${yaml.placeAt(pos[0])}: unknown tag; ${QUOTE_ADVICE}`)
   }
   if (!parsed.success) {
     const issue = parsed.error.issues[0]!
@@ -68,33 +61,26 @@ export function readDefinition(
   }
 }
 
-interface Doubt {
-  /** With its location. */
-  readonly problem: string
-  /** Such a prefix would select every key. Other text is kept as written, and may be meant so. */
-  readonly isEmptyPrefix: boolean
-}
-
-/** The text that YAML may read differently than its author meant. */
-function doubtfulScalars({ document, placeAt }: YamlText): Doubt[] {
-  const doubts: Doubt[] = []
-  const prefix = document.get('prefix', true)
+/** The text that YAML may read differently than its author meant, each with its location. */
+function doubtfulScalars({ document, placeAt }: YamlText): string[] {
+  const doubts: string[] = []
   visit(document, {
     Scalar(_key, node) {
       const { type, tag, anchor, source = '', range } = node
       if (type === 'QUOTE_DOUBLE' || type === 'QUOTE_SINGLE') return
       const add = (problem: string): void =>
-        void doubts.push({
-          problem: `${placeAt(range?.[0] ?? 0)}: ${problem}`,
-          isEmptyPrefix: node === prefix && source === '',
-        })
+        void doubts.push(`${placeAt(range?.[0] ?? 0)}: ${problem}`)
       if (source === '') {
         const isMarked = type !== 'PLAIN' || (tag ?? anchor) !== undefined
         if (isMarked && !EMPTY_TYPES.includes(tag ?? ''))
           add(`this value is empty in YAML; ${QUOTE_ADVICE}`)
       } else if (type === 'PLAIN' && CURLY_QUOTES.test(source))
-        add('curly quotation marks are part of the text; use straight ones')
-      else if (/\s/.test(source) && foreignCommentAt(`: ${source}`) !== undefined)
+        add('curly quotation marks would be part of the text; use straight ones')
+      else if (
+        type === 'PLAIN' &&
+        /\s/.test(source) &&
+        foreignCommentAt(`: ${source}`) !== undefined
+      )
         add(FOREIGN_COMMENT)
     },
   })

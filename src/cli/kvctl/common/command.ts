@@ -1,6 +1,7 @@
 /** A command of kvctl, which runs in a session with the cluster. */
 import { CliCommand } from '../../common/command.ts'
 import type { CliSession } from './session.ts'
+import { checkSwitchValues } from './switch-values.ts'
 
 type Work = (session: CliSession) => Promise<void>
 
@@ -27,6 +28,7 @@ export class KvctlCommand extends CliCommand {
   }
 
   inSession(work: Work): Promise<void> {
+    checkSwitchValues(this)
     return this.runCommand(this, work)
   }
 }

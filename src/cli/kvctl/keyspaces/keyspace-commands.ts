@@ -5,11 +5,10 @@ import type { PartitionRule } from '../../../model/token.ts'
 import { encodePolicy } from '../../../client/api/options/options.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import { POLICIES, type Policy } from '../../../versions/version.ts'
-import { confirmBareSeconds } from '../common/bare-seconds.ts'
 import { usageError } from '../../../base/exit.ts'
 import { KEYSPACES, printKeyspace } from '../layouts/keyspace.ts'
 import type { CliSession } from '../common/session.ts'
-import { parseBytes, parseDuration } from '../../../syntax/units.ts'
+import { parseBytes, parseDuration, requireUnit } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
 
 interface RuleFlags {
@@ -86,7 +85,6 @@ Example:
     )
     .run(async (session, name: string, flags: CreateFlags) => {
       const rules = rulesOf(flags)
-      await confirmRetention(session, flags)
       const created = await session.admin().call('CreateKeyspace', {
         name,
         partition: encodePartition(parsePartition(flags.partition)),
@@ -125,7 +123,6 @@ Examples:
       if (Object.keys(changes).length === 0) {
         throw usageError('specify what to change: --policy, --retention or --quota')
       }
-      await confirmRetention(session, flags)
       const rows = [await session.admin().call('AlterKeyspace', { name, ...changes })]
       session.output.list({ ...KEYSPACES, rows })
     })
@@ -180,11 +177,6 @@ The name can be reused immediately; the data is deleted in the background. Examp
     })
 }
 
-function confirmRetention(session: CliSession, { retention }: RuleFlags): Promise<void> {
-  const question = 'Discard versions that are older than that?'
-  return confirmBareSeconds(session, { flag: '--retention', text: retention, question })
-}
-
 async function confirmDrop(session: CliSession, name: string): Promise<void> {
   const confirmation = await session.ask(
     `This drops keyspace "${name}" and all its data. Type its name to confirm: `,
@@ -215,6 +207,7 @@ function rulesOf({ policy, retention, quota }: RuleFlags) {
 
 /** Rejects 0, which on the wire would select the default retention. */
 export function parseRetention(text: string): number {
+  requireUnit(text, '--retention')
   const retentionMs = Math.round(parseDuration(text))
   if (retentionMs > 0 && Number.isSafeInteger(retentionMs)) return retentionMs
   throw usageError(`--retention must be greater than 0 and less than 2^53 ms, got ${text}`)

@@ -1,8 +1,6 @@
 /** `kvctl node drain`, `undrain`, `remove`, `replace` and `safe-to-remove`. */
-import type { Command } from 'commander'
 import type { KvctlCommand } from '../common/command.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
-import { quoted } from '../../../base/printable.ts'
 import { REMOVAL_PROBLEMS } from '../layouts/move.ts'
 import { finishPlanned, type PlannedFlags } from '../tasks/planned.ts'
 import type { CliSession } from '../common/session.ts'
@@ -33,7 +31,6 @@ function addDrain(node: KvctlCommand): void {
     .option('--lost', 'the node is dead: replace its replicas now instead of after five minutes')
     .option(...PLAN)
     .option(...WAIT)
-    .hook('preAction', checkWaitHasNoTime)
     .epilog(
       `
 The node receives no new replicas until "kvctl node undrain". A drain that cannot complete is
@@ -49,25 +46,6 @@ that another node can lead. With --host, replicas and leaders move to other host
         ? drain(session, ids, flags, false)
         : evictLeaders(session, ids, flags.for, flags),
     )
-}
-
-/**
- * In other commands, `--wait` takes a time. A number that follows it here is therefore taken for a
- * node id only if it is the only one.
- */
-function checkWaitHasNoTime(command: Command): void {
-  if (command.args.length < 2) return
-  let program = command
-  while (program.parent !== null) program = program.parent
-  // Commander keeps the order of options and arguments only in this undeclared field.
-  const { rawArgs } = program as Command & { readonly rawArgs: readonly string[] }
-  const next = rawArgs.find(
-    (word, at) => rawArgs[at - 1] === '--wait' && command.args.includes(word),
-  )
-  if (next === undefined) return
-  throw usageError(
-    `--wait takes no time here, so ${quoted(next)} would be one more node; name all nodes before --wait`,
-  )
 }
 
 function listOf(id: string | undefined): readonly string[] {
@@ -154,7 +132,6 @@ function addRemove(node: KvctlCommand): void {
     )
     .option(...PLAN)
     .option(...WAIT)
-    .hook('preAction', checkWaitHasNoTime)
     .epilog(
       `
 When the node is empty, its process exits. Its id is never reused. The command succeeds if the node
