@@ -23,6 +23,7 @@ import {
   joinerFlags,
   nodeFlags,
   NODES,
+  shiftedClock,
   unpackFixture,
   type Ending,
   type Manifest,
@@ -40,7 +41,6 @@ import { eventually } from './harness/eventually.ts'
 import { freePorts } from './harness/ports.ts'
 import { kvctlProgram, kvdProgram } from './harness/program.ts'
 
-const SHIFTED_CLOCK = new URL('../formats/shifted-clock.mjs', import.meta.url).href
 const MINUTE_MS = 60_000
 const POLL_MS = 100
 
@@ -71,7 +71,7 @@ describe('stored data of earlier releases', () => {
   }
 
   function start(...flags: string[]): void {
-    const environment = { NODE_OPTIONS: `--import=${SHIFTED_CLOCK}`, CLOCK_SHIFT_MS: `${shiftMs}` }
+    const environment = shiftedClock(shiftMs)
     const members = NODES.map((node) => nodeFlags(node, manifest.clusterId, addresses, directory))
     if (existsSync(join(directory, `node-${SUCCESSOR}`)))
       members.push(joinerFlags(SUCCESSOR, successorAddress, addresses, directory))

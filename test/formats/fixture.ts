@@ -78,3 +78,9 @@ export function joinerFlags(
     ...['--data', join(directory, `node-${node}`), '--log-file-size', '1MiB', '--insecure'],
   ]
 }
+
+/** The environment of a node whose clock is ahead by `shiftMs`. */
+export function shiftedClock(shiftMs: number): Record<string, string> {
+  const module = new URL('shifted-clock.mjs', import.meta.url).href
+  return { NODE_OPTIONS: `--import=${module}`, CLOCK_SHIFT_MS: `${shiftMs}` }
+}

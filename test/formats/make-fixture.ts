@@ -1,7 +1,8 @@
 /**
  * `npm run fixture -- FORMAT COMMIT`: builds that commit, has it write the data of contents.ts to a
  * three-node cluster, and packs the data directories as the fixture of that format version. A
- * suffix, as in `10-places`, adds a fixture beside the version's first.
+ * suffix, as in `10-places`, adds a fixture beside the version's first. Those that applications.ts
+ * names have its data instead.
  */
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -12,6 +13,7 @@ import { promisify } from 'node:util'
 import type * as Sdk from '../../src/client/index.ts'
 import { Child } from '../e2e/harness/child.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
+import { APPLICATIONS } from './applications.ts'
 import {
   readContents,
   writeAndClose,
@@ -35,6 +37,7 @@ import {
   type Manifest,
 } from './fixture.ts'
 import { PLACE_INDEXES, TYPED_PLACE_INDEXES, writePlaces } from './places.ts'
+import { withNode } from './single-node.ts'
 import {
   abandonTransaction,
   assertPausedReplacement,
@@ -70,11 +73,22 @@ const kvctl: Kvctl = async (...args) => {
   return (await promisify(execFile)(process.execPath, command)).stdout
 }
 
-for (const ending of ENDINGS) await makeEnding(ending)
+const endings = name in APPLICATIONS ? (['killed'] as const) : ENDINGS
+for (const ending of endings) await (name in APPLICATIONS ? makeApplication : makeEnding)(ending)
 execFileSync('tar', [
   ...['-I', 'gzip -9', '-cf', fixtureFile(name), '--owner=0', '--group=0'],
-  ...['--exclude=LOG*', '-C', work, ...ENDINGS],
+  ...['--exclude=LOG*', '-C', work, ...endings],
 ])
+
+async function makeApplication(ending: Ending): Promise<void> {
+  const directory = join(work, ending)
+  mkdirSync(directory)
+  const kvctl = join(programs, 'cli', 'kvctl.js')
+  const options = { sdk, kvd, kvctl, address: ADDRESSES[0]!, directory, shiftMs: 0 }
+  const saved = await withNode(name, options, (deployment) => APPLICATIONS[name]!.write(deployment))
+  const manifest = { commit, endedAtMs: Date.now(), saved }
+  writeFileSync(join(directory, 'manifest.json'), JSON.stringify(manifest))
+}
 
 async function makeEnding(ending: Ending): Promise<void> {
   const directory = join(work, ending)
