@@ -182,7 +182,7 @@ export class Job<Payload = JsonData> {
   private async leaveSlot(tx: Transaction): Promise<boolean> {
     const { scope } = this.context.keys
     // The snapshot may be older than the last extension, and a locking read moves it forward.
-    if (!this.isOwn(await tx.get(this.key, { ...scope, forUpdate: true }))) return false
+    if (!this.isOwn(await tx.stepGet(this.key, { ...scope, forUpdate: true }))) return false
     tx.delete(this.key, scope)
     return true
   }
@@ -229,7 +229,8 @@ export class Job<Payload = JsonData> {
   /** For a delivery that has left its slot. */
   private async checkIsReplaced(tx: Transaction): Promise<void> {
     const { keys } = this.context
-    if ((await tx.get(keys.replacedKey(this.record), keys.scope)) === undefined) throw this.lost()
+    if ((await tx.stepGet(keys.replacedKey(this.record), keys.scope)) === undefined)
+      throw this.lost()
   }
 
   private lost(): LeaseLost {

@@ -103,7 +103,7 @@ export class LockKey {
   }
 
   async holderIn(tx: Transaction): Promise<string | undefined> {
-    return holderOf((await tx.get(this.key, this.keyspace))?.value)
+    return holderOf((await tx.stepGet(this.key, this.keyspace))?.value)
   }
 
   /** @throws `TYPE_MISMATCH` if the key holds other data, for which a client would wait forever. */

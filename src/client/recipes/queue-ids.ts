@@ -42,12 +42,14 @@ export async function isTaken(
   id: string,
 ): Promise<boolean> {
   const { keys, runtime } = context
-  const entry = await tx.get(keys.idKey(id), keys.scope)
+  const entry = await tx.stepGet(keys.idKey(id), keys.scope)
   const hint = hintOf(context, id, entry)
   if (hint === undefined) return entry !== undefined
   const stored = idRecordOf(entry)
   if (stored === undefined && !mayHaveMoved(id, runtime)) {
-    const jobs = await tx.getMany([hint, keys.deadKey(id)], keys.scope)
+    const jobs = await Promise.all(
+      [hint, keys.deadKey(id)].map((key) => tx.stepGet(key, keys.scope)),
+    )
     return jobs.some((job) => job !== undefined)
   }
   // A worker of release 0.9 does not record when it acknowledges a job. It was due by then.
@@ -163,9 +165,9 @@ export async function findIn(
   id: string,
 ): Promise<Candidate | undefined> {
   const { keys } = context
-  const hint = hintOf(context, id, await tx.get(keys.idKey(id), keys.scope))
+  const hint = hintOf(context, id, await tx.stepGet(keys.idKey(id), keys.scope))
   if (hint === undefined) return undefined
-  const waiting = jobAt(hint, await tx.get(hint, keys.scope))
+  const waiting = jobAt(hint, await tx.stepGet(hint, keys.scope))
   if (waiting !== undefined) return waiting
   const job = await findJob(context, id)
   const isDeleted = job !== undefined && tx.writesOf(job.key, keys.scope) > 0

@@ -109,7 +109,7 @@ export class Producer {
 
   private async markAbove(tx: Transaction, time: number): Promise<number> {
     const { keys } = this.context
-    const marks = await tx.scan({
+    const marks = await tx.stepScan({
       ...keys.scope,
       partitionOf: keys.floorMarks,
       start: keys.floorMark(time),

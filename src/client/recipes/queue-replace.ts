@@ -19,7 +19,7 @@ export async function removeJob(
   const { keys } = context
   const job = await findIn(context, tx, id)
   if (job === undefined) return undefined
-  const entry = await tx.get<JobRecord>(job.key, { ...keys.scope, forUpdate: true })
+  const entry = await tx.stepGet<JobRecord>(job.key, { ...keys.scope, forUpdate: true })
   if (entry?.value.id !== id) throw new RingKvError('RETRY', 'a worker has just moved the job')
   tx.delete(job.key, keys.scope)
   if (job.key.startsWith(keys.active)) keepReplaced(context, tx, entry.value)

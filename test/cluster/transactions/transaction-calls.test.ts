@@ -7,6 +7,8 @@ import { RigSdk } from '../rig/rig-sdk.ts'
 
 /* eslint-disable @typescript-eslint/no-misused-promises -- the subject of these tests */
 
+const NOT_AWAITED = { code: 'INVALID_ARGUMENT', message: /returned before one of its reads/ }
+
 describe('the commit of a transaction', () => {
   let cluster: RigCluster
   let kv: Client
@@ -22,28 +24,53 @@ describe('the commit of a transaction', () => {
   })
   afterEach(() => cluster.assertHealthy())
 
-  it('waits for chains of calls that are not awaited, and for their writes', async () => {
-    await run(kv.listAppend('{chain}list', ['a', 'b']))
-    const helper = async (tx: Transaction, key: string): Promise<void> => {
-      for (let hops = 0; hops < 50; hops++) await Promise.resolve()
-      const before = (await tx.getInt(key)) ?? 0n
-      const rows = await tx.scan({ partitionOf: '{chain}' })
-      tx.put(key, before + BigInt(rows.length))
+  // The test runner fails on an unhandled rejection.
+  it('fails if the function returns while any kind of read is in flight', async () => {
+    const docs = await run(kv.defineCollection('docs', { prefix: '{d}', indexes: { n: ['/n'] } }))
+    await run(kv.listAppend('list', ['a']))
+    const reads: ((tx: Transaction) => Promise<unknown>)[] = [
+      (tx) => tx.get('x'),
+      (tx) => tx.getInt('half'),
+      (tx) => tx.getMany(['x', 'y']),
+      (tx) => tx.get('x', { forUpdate: true }),
+      (tx) => tx.scan({ partitionOf: 'x' }),
+      (tx) => tx.listPop('list'),
+      (tx) => tx.listLength('list'),
+      (tx) => docs.get('a', { tx }),
+      (tx) => docs.update('a', () => ({}), { tx }),
+      (tx) => docs.query('n', { tx }),
+      (tx) => docs.count({ tx }),
+      (tx) => docs.list({ tx }),
+      async (tx) => {
+        for (let hops = 0; hops < 50; hops++) await Promise.resolve()
+        return tx.get('x')
+      },
+    ]
+    for (const read of reads) {
+      for (const isRepeated of [false, true]) {
+        let [resumed, ended] = [0, 0]
+        const attempt = kv.transact(async (tx) => {
+          if (isRepeated) await read(tx)
+          ;[1, 2].forEach(async () => {
+            try {
+              await read(tx)
+              resumed++
+            } finally {
+              ended++
+            }
+          })
+          tx.put('half', 1n)
+        })
+        await assert.rejects(run(attempt), NOT_AWAITED, String(read))
+        await run(sleep(100))
+        assert.deepEqual([resumed, ended], [0, 2], String(read))
+      }
     }
-    await run(
-      kv.transact((tx) => {
-        ;['x', 'y'].forEach(async (key) => helper(tx, key))
-        void tx.listPop('{chain}list')
-      }),
-    )
-    const entries = await run(kv.getMany(['x', 'y', '{chain}list']))
-    assert.deepEqual(
-      entries.map((entry) => entry?.value),
-      [1n, 1n, ['b']],
-    )
+    assert.deepEqual(await run(kv.getMany(['half', '{d}a'])), [undefined, undefined])
+    await run(kv.transact((tx) => void docs.put('a', {}, { tx })))
+    assert.deepEqual([await run(docs.count()), await run(kv.getList('list'))], [1, ['a']])
   })
 
-  // The test runner fails on an unhandled rejection.
   const forgotten: Record<string, (tx: Transaction) => void> = {
     'a read': (tx) => void tx.getInt('text'),
     'a pop': (tx) => void tx.listPop('text'),
@@ -98,9 +125,9 @@ describe('the commit of a transaction', () => {
   }
   for (const [what, chain] of Object.entries(chains)) {
     it(`fails if a callback in ${what} throws, unless the error is handled`, async () => {
-      for (const go of Object.values(afterwards)) {
+      for (const [rest, go] of Object.entries(afterwards)) {
         const attempt = kv.transact((tx) => (tx.put('half', 1n), void chain(tx), go(tx)))
-        await assert.rejects(run(attempt), (error) => error === refusal)
+        await assert.rejects(run(attempt), rest === 'returns at once' ? NOT_AWAITED : refusal)
         assert.equal(await run(kv.get('half')), undefined)
       }
       await run(
@@ -121,6 +148,7 @@ describe('the commit of a transaction', () => {
       kv.transact(async (tx) => {
         if ((await tx.get('funds')) === undefined) await kv.put('funds', 7n)
         void tx.getInt('funds').then((funds) => tx.put('spent', funds ?? refuse()))
+        await sleep(100)
       }),
     )
     assert.equal(await run(kv.getInt('spent')), 7n)
@@ -139,7 +167,9 @@ describe('the commit of a transaction', () => {
     let helper: Promise<void> | undefined
     const attempt = kv.transact((tx) => {
       tx.put('half', 1n)
-      helper = tx.get('x').then(() => tx.put('total', { sum: NaN }))
+      helper = new WorkQueue(kv, 'sums')
+        .enqueue({}, { tx })
+        .then(() => tx.put('total', { sum: NaN }))
       helper.catch(ignore)
     })
     await assert.rejects(run(attempt), { code: 'INVALID_ARGUMENT', message: /NaN/ })
@@ -174,7 +204,9 @@ describe('the commit of a transaction', () => {
       const [release, events] = [otherRequest(), [] as unknown[]]
       const onListener = (event: unknown): void => void events.push(event)
       process.on('newListener', onListener)
-      const attempt = kv.transact((tx) => (tx.put('order', 1n), void tx.get('x').then(release)))
+      const attempt = kv.transact(
+        (tx) => (tx.put('order', 1n), void tx.get('x').then(release), sleep(100)),
+      )
       await run(attempt).finally(() => process.off('newListener', onListener))
       assert.deepEqual([await run(kv.getInt('order')), logged, events], [1n, [declined], []])
     })
@@ -185,7 +217,7 @@ describe('the commit of a transaction', () => {
           .get('x')
           .then(() => sleep(500))
           .then(() => Promise.reject(declined))
-      await run(kv.transact((tx) => (void late(tx), void late(tx).catch(ignore))))
+      await run(kv.transact((tx) => (void late(tx), void late(tx).catch(ignore), sleep(100))))
       await run(sleep(600))
       assert.deepEqual(logged, [declined])
     })
@@ -233,6 +265,7 @@ describe('the commit of a transaction', () => {
         await tx.get('x')
         if (attempts++ === 0) await kv.put('source', 7n)
         void tx.getInt('source').then((value) => tx.put('copy', value ?? 0n))
+        await sleep(100)
       }),
     )
     assert.deepEqual([attempts, await run(kv.getInt('copy'))], [2, 7n])

@@ -200,7 +200,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   put(id: string, document: T, options?: Outside<PutOptionsOf<T>>): Promise<WriteResult<T>>
   put(id: string, document: T, options?: OptionallyInTransaction<PutOptionsOf<T>>): Promise<unknown>
   put(id: string, document: T, options: object = {}): Promise<unknown> {
-    return this.call(options, (client, own) => client.put(this.key(id), checked(document), own))
+    return this.write(options, (client, own) => client.put(this.key(id), checked(document), own))
   }
 
   /**
@@ -223,7 +223,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     >,
   ): Promise<unknown>
   patch(id: string, patch: object, options: PatchOptions = {}): Promise<unknown> {
-    return this.call(options, (client, own) => {
+    return this.write(options, (client, own) => {
       const all = { ...own, ifExists: options.ifExists ?? true }
       return Array.isArray(patch)
         ? client.patch(this.key(id), patch as PatchOperation[], all)
@@ -248,7 +248,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   delete(id: string, options?: Outside<OverwriteOptions>): Promise<WriteResult<T>>
   delete(id: string, options?: OptionallyInTransaction<OverwriteOptions>): Promise<unknown>
   delete(id: string, options: object = {}): Promise<unknown> {
-    return this.call(options, (client, own) => client.delete(this.key(id), own))
+    return this.write(options, (client, own) => client.delete(this.key(id), own))
   }
 
   /** Returns one page of documents in the order of an index. */
@@ -369,7 +369,15 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     return this.join(options, (tx, own) => run(tx ? documentsIn(tx) : this.kv, own))
   }
 
-  /** The same for many documents. */
+  /** The same for a write. A transaction buffers it at once, so it needs no `await`. */
+  private write(
+    options: object,
+    run: (client: DocumentClient, own: { keyspace: string }) => unknown,
+  ): Promise<unknown> {
+    return this.join(options, (tx, own) => run(tx ? documentsIn(tx) : this.kv, own), false)
+  }
+
+  /** Like `call`, for many documents. */
   private select<Options extends object, Result>(
     options: Options,
     run: (client: SelectionClient, own: Options & { keyspace: string }) => Promise<Result>,
@@ -391,13 +399,15 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
       tx: Transaction | undefined,
       own: Options & { keyspace: string },
     ) => Result | Promise<Result>,
+    mustBeAwaited = true,
   ): Promise<Result> {
-    return stepOf(transactionOf(options), async () => {
+    const step = async (): Promise<Result> => {
       checkObject('the options of this call', options)
       const { tx, ...rest } = options as { tx?: Transaction | null }
       if (tx !== null) checkTransactionOption(options)
       return run(tx ?? undefined, this.own(rest as Options))
-    })
+    }
+    return stepOf(transactionOf(options), step, mustBeAwaited)
   }
 
   private partitionField(partition: Required<PartitionOption>['partition']): {

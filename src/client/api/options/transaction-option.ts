@@ -6,7 +6,7 @@ import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid } from '../../../base/errors.ts'
 
 interface Joinable {
-  track<Result>(step: () => Promise<Result>): Promise<Result>
+  track<Result>(step: () => Promise<Result>, mustBeAwaited: boolean): Promise<Result>
 }
 
 /** Also recognizes the transactions of another copy of the SDK. */
@@ -43,7 +43,11 @@ export function refuseTransaction(options: unknown, key = 'tx'): void {
   )
 }
 
-/** Runs `step`. If `tx` is a transaction, its commit waits for the step and fails with it. */
-export function stepOf<Result>(tx: unknown, step: () => Promise<Result>): Promise<Result> {
-  return isTransaction(tx) ? tx.track(step) : step()
+/** Runs `step`. If `tx` is a transaction, it fails with the step; see `Transaction.track`. */
+export function stepOf<Result>(
+  tx: unknown,
+  step: () => Promise<Result>,
+  mustBeAwaited = false,
+): Promise<Result> {
+  return isTransaction(tx) ? tx.track(step, mustBeAwaited) : step()
 }

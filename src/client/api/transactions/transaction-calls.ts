@@ -1,7 +1,8 @@
 /**
- * The asynchronous calls of one transaction attempt. The commit waits for all of them, and for the
- * calls and writes that follow from them, so that a missing `await` cannot commit half of a
- * transaction.
+ * The asynchronous calls of one transaction attempt. A missing `await` must not commit half of a
+ * transaction. A read that ends after the body has returned therefore fails the attempt: the code
+ * that gets its result could still throw, unseen. The steps of locks and queues need no result, so
+ * the commit waits for them.
  *
  * A failed call fails the attempt, unless the body has awaited it and so had the chance to react.
  * A helper that the body forgot to await also awaits its calls, and must not count. A failure is
@@ -12,10 +13,15 @@
  * and nothing handles that, the attempt fails.
  */
 import type { Scheduler } from '../../../base/clock.ts'
+import { invalid } from '../../../base/errors.ts'
 import { afterMicrotasks } from '../../../base/real-time.ts'
 import { failedCall } from '../caller-stack.ts'
 import { CallPromise, newCall, type Call } from './call-promise.ts'
 import { rethrown, withoutUnhandledRejections } from './unhandled-rejections.ts'
+
+const NOT_AWAITED =
+  'the function of transact returned before one of its reads had ended, so nothing was written: ' +
+  'await every read, and use await Promise.all(keys.map(…)) in place of keys.forEach(async …)'
 
 export interface Failure {
   readonly thrown: unknown
@@ -51,22 +57,30 @@ export class TransactionCalls {
     this.scheduler = scheduler
   }
 
-  /** @param kind a `read` must not wait for other tracked calls; a `step` may */
-  track<Result>(kind: 'read' | 'step', running: Promise<Result>): Promise<Result> {
+  /**
+   * @param kind a `read` must not wait for other tracked calls; a `step` may
+   * @param mustBeAwaited the call fails unless it ends before the body returns
+   */
+  track<Result>(
+    kind: 'read' | 'step',
+    running: Promise<Result>,
+    mustBeAwaited: boolean,
+  ): Promise<Result> {
     const call = newCall(this)
     this.open[kind]++
     return new CallPromise<Result>((settle) => {
-      running.then(
-        (result) => {
+      const fail = (thrown: unknown): void => {
+        call.failure = { thrown }
+        this.held.push({ thrown, call, settle })
+        this.closed(kind)
+      }
+      running.then((result) => {
+        if (mustBeAwaited && this.onDrained !== undefined) fail(invalid(NOT_AWAITED))
+        else {
           settle(result)
           this.closed(kind)
-        },
-        (thrown: unknown) => {
-          call.failure = { thrown }
-          this.held.push({ thrown, call, settle })
-          this.closed(kind)
-        },
-      )
+        }
+      }, fail)
     }).belongTo(call)
   }
 

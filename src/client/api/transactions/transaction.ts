@@ -123,8 +123,8 @@ export type TransactionTagScan = Omit<TransactionScan, 'partitionOf'> & {
  * own writes. Writes are buffered and sent at commit, so the write methods are synchronous, and
  * errors that depend on stored values are thrown by `transact`.
  *
- * The commit waits for calls in flight, and fails if one fails that `body` has not awaited. Using
- * the handle after that throws `INVALID_ARGUMENT`.
+ * `body` must await every read, or `transact` throws `INVALID_ARGUMENT`. So does the handle if it
+ * is used after the commit has started.
  */
 export class Transaction {
   /** @internal Whether the body has called a write, a pop or a locking read. */
@@ -335,11 +335,22 @@ export class Transaction {
   // ---- for the runner and the recipes -----------------------------------------------------------
 
   /**
-   * @internal Runs a step that consists of calls on this transaction. The commit waits for it, as
-   * for those calls.
+   * @internal Runs a step that consists of calls on this transaction. Unless it `mustBeAwaited`
+   * like a read, the commit waits for it, and it reads with `stepGet` and `stepScan`.
    */
-  track<Result>(step: () => Promise<Result>): Promise<Result> {
-    return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('step', step())
+  track<Result>(step: () => Promise<Result>, mustBeAwaited = false): Promise<Result> {
+    const { calls } = this
+    return calls.hasEnded ? Promise.reject(ended()) : calls.track('step', step(), mustBeAwaited)
+  }
+
+  /** @internal Like `get`, but it may end after the body has returned. */
+  stepGet<V = Value>(key: KeyInput, options: TransactionRead): Promise<Entry<V> | undefined> {
+    return this.call(() => this.entry(key, options), false) as Promise<Entry<V> | undefined>
+  }
+
+  /** @internal Like `scan`, but it may end after the body has returned. */
+  stepScan(options: TransactionScan): Promise<KeyedEntry[]> {
+    return this.call(async () => (await this.scanning(options)).rows, false)
   }
 
   /** @internal The most stored rows that a scan may pass; `Infinity` = nothing is validated. */
@@ -443,8 +454,9 @@ export class Transaction {
 
   // ---- details ----------------------------------------------------------------------------------
 
-  private call<Result>(read: () => Promise<Result>): Promise<Result> {
-    return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('read', read())
+  private call<Result>(read: () => Promise<Result>, mustBeAwaited = true): Promise<Result> {
+    const { calls } = this
+    return calls.hasEnded ? Promise.reject(ended()) : calls.track('read', read(), mustBeAwaited)
   }
 
   private rangeUses(): KeyUse[] {

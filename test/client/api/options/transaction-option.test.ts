@@ -55,11 +55,11 @@ describe('the option tx', () => {
     assert.deepEqual(await run(balances()), [4, undefined, 2])
   })
 
-  it('applies each update once if it is retried, concurrent or not awaited', async () => {
+  it('applies each update once if it is retried or concurrent', async () => {
     let runs = 0
-    const debitThrice = (tx: Transaction): void => {
+    const debitThrice = async (tx: Transaction): Promise<void> => {
       runs++
-      for (let step = 0; step < 3; step++) void accounts.update('a', debit, { tx })
+      await Promise.all([1, 2, 3].map(() => accounts.update('a', debit, { tx })))
     }
     await run(Promise.all([kv.transact(debitThrice), kv.transact(debitThrice)]))
     assert(runs > 2)
