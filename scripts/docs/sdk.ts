@@ -15,6 +15,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   Transactions: ['Transaction'],
   'Error handling': [
     'RingKvError',
+    'isBatchFailed',
     'isConflict',
     'isOutcomeUnknown',
     'isLeaseLost',

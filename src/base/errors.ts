@@ -304,6 +304,15 @@ export const ERROR_TABLE = {
     'an offline edit is too old to tell whether an earlier commit has stored it, so nothing was ' +
       'written: discard the edit, or force a redo',
   ),
+  BATCH_FAILED: row(
+    36,
+    ABORTED,
+    409,
+    'no',
+    1,
+    'a put of `batchPut` in the SDK has failed, and others may be stored: `details.results` has ' +
+      'the result or the error of each',
+  ),
   INTERNAL: row(
     29,
     INTERNAL,

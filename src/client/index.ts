@@ -98,7 +98,12 @@ export type {
   PopEnd,
 } from './api/options/list-options.ts'
 export type { ListPart } from './api/writes/lists.ts'
-export type { BatchEntry } from './api/writes/batch.ts'
+export {
+  isBatchFailed,
+  type BatchDetails,
+  type BatchEntry,
+  type BatchOptions,
+} from './api/writes/batch.ts'
 export type { ScanOptions } from './api/reads/scan.ts'
 export type { ScanRange } from './api/reads/scan-request.ts'
 export type { ScanPageOptions, ScanPageResult } from './api/reads/scan-page.ts'

@@ -167,7 +167,7 @@ describe('client: abort', () => {
     const kv = await cluster.client()
     const controller = new AbortController()
     const entries = ['a', 'b'].map((key) => ({ key, value: 'v' }))
-    const batch = kv.batchPut(entries, { signal: controller.signal })
+    const batch = kv.batchPut(entries, { signal: controller.signal, settled: true })
     await cluster.time.settle()
     controller.abort(new Error('stop'))
     const results = (await batch).map((one) => (one instanceof RingKvError ? one.code : 'written'))

@@ -55,7 +55,11 @@ describe('client: a write whose time has run out', () => {
       reject('TYPE_MISMATCH')
     }
     const puts = [1n, 2n].map((value) => ({ key: 'k', value }))
-    const { result } = await outcomeOf(cluster.time, kv.batchPut(puts, options), 2000)
+    const { result } = await outcomeOf(
+      cluster.time,
+      kv.batchPut(puts, { ...options, settled: true }),
+      2000,
+    )
     assert.deepEqual([(result![1] as RingKvError).code, sent()], ['DEADLINE', 1])
   })
 

@@ -131,8 +131,7 @@ const REQUESTS: Record<Kind, readonly (Pick<Action, 'name'> & Partial<Action> & 
       name: 'batchPut',
       effect: 'replace',
       async all(kv, uses) {
-        const results = await kv.batchPut(uses.map(({ key }) => ({ key, value: 'small' })))
-        for (const result of results) if (result instanceof Error) throw result
+        await kv.batchPut(uses.map(({ key }) => ({ key, value: 'small' })))
       },
     },
   ],

@@ -20,7 +20,7 @@ import {
 } from './admin/collections.ts'
 import { Collection, type CollectionDefinition } from './collections/collection.ts'
 import type { IndexesOf, TypedIndexesOf } from './collections/document-types.ts'
-import { batchPut, getMany, type BatchEntry } from './writes/batch.ts'
+import { batchPut, getMany, type BatchEntry, type BatchOptions } from './writes/batch.ts'
 import { ClientCore, type AdminDialer } from './client-core.ts'
 import {
   readConflicts,
@@ -711,19 +711,29 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Executes independent puts concurrently. Returns one result per put in the given order: a
-   * `WriteResult`, or the `RingKvError` with which that put failed. The batch is not atomic; use
-   * `transactOnce` for that.
+   * Executes independent puts concurrently, and returns their results in the given order. The batch
+   * is not atomic; use `transactOnce` for that. With `settled`, the result of a failed put is its
+   * `RingKvError`.
    *
    * Puts of the same key are sent sequentially, so the last one wins. An abort throws the signal's
    * reason only if no put can have taken effect.
+   * @throws `BATCH_FAILED`, once all puts have ended, if one has failed and `settled` is not set.
+   *   `details.results` has the outcome of each, and `cause` is the first error.
    */
+  batchPut(
+    entries: readonly BatchEntry<AnyValueInput>[],
+    options?: BatchOptions & { readonly settled?: false },
+  ): Promise<WriteResult[]>
+  batchPut(
+    entries: readonly BatchEntry<AnyValueInput>[],
+    options?: BatchOptions,
+  ): Promise<(WriteResult | RingKvError)[]>
   async batchPut(
     entries: readonly BatchEntry<AnyValueInput>[],
-    options: WriteOptions = {},
+    options: BatchOptions = {},
   ): Promise<(WriteResult | RingKvError)[]> {
-    OPTIONS.edit.require(options)
-    return batchPut(this.core, entries, OPTIONS.edit.copy(options))
+    OPTIONS.batchPut.require(options)
+    return batchPut(this.core, entries, OPTIONS.batchPut.copy(options))
   }
 
   /**
@@ -743,8 +753,9 @@ export class Client implements AsyncDisposable {
    * result. Concurrency control is optimistic: the writes commit atomically, and only if nothing
    * that `body` read has changed. Otherwise `body` runs again, with its keys reserved, until the
    * deadline, so it must have no side effects outside the transaction. If `body` throws, nothing is
-   * written and the error is rethrown. The commit waits for the calls on the transaction that are
-   * in flight, and fails if one fails that `body` has not awaited.
+   * written and the error is rethrown. It also fails if a call on the transaction fails that
+   * `body` has not awaited.
+   * @throws `INVALID_ARGUMENT` if `body` returns while one of its reads is in flight.
    * @throws `RETRY` if no attempt committed before the deadline. Nothing was written.
    * @throws `OUTCOME_UNKNOWN` if the outcome of the commit could not be determined before the
    *   deadline.

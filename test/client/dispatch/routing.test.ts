@@ -348,7 +348,7 @@ describe('client: routes', () => {
     }
     const kv = await cluster.client()
     const entries = ['a', 'bad', 'c'].map((key) => ({ key, value: 'v' }))
-    const { result } = await outcomeOf(cluster.time, kv.batchPut(entries))
+    const { result } = await outcomeOf(cluster.time, kv.batchPut(entries, { settled: true }))
     assert.deepEqual(
       result!.map((each) => ('code' in each ? each.code : each.outcome)),
       ['APPLIED', 'TYPE_MISMATCH', 'APPLIED'],

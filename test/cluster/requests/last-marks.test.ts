@@ -27,8 +27,7 @@ const keys = (count: number): string[] => Array.from({ length: count }, (_, i) =
 const putOf = (key: string) => ({ key: Buffer.from(key), value: { string: 'v' } })
 
 async function store(kv: Client): Promise<void> {
-  const results = await cluster.waitFor(kv.batchPut(keys(ROWS).map((key) => ({ key, value: 1 }))))
-  assert(!results.some((result) => result instanceof Error))
+  await cluster.waitFor(kv.batchPut(keys(ROWS).map((key) => ({ key, value: 1 }))))
 }
 
 /** The number of outcomes on the node that has the most. */

@@ -7,6 +7,7 @@ import type {
   QueryAllOptions,
   QueryOptions,
 } from '../reads/query.ts'
+import type { BatchOptions } from '../writes/batch.ts'
 import type { DeletePrefixOptions } from '../writes/delete-prefix.ts'
 import type { DeleteRangeOptions } from '../writes/delete-range.ts'
 import type { PatchOptions } from './document-options.ts'
@@ -21,7 +22,6 @@ import type {
   OverwriteOptions,
   PutOptions,
   ReadOptions,
-  WriteOptions,
 } from './options.ts'
 import type { ScanPageOptions } from '../reads/scan-page.ts'
 import type { ScanOptions } from '../reads/scan.ts'
@@ -61,7 +61,7 @@ export const OPTIONS = {
     ...TRANSACT,
     contexts: 1,
   }),
-  edit: new KnownKeys<WriteOptions>('the options of this write', WRITE),
+  batchPut: new KnownKeys<BatchOptions>('the options of batchPut', { ...WRITE, settled: 1 }),
   increment: new KnownKeys<IncrementOptions>('the options of this write', { ...WRITE, ttlMs: 1 }),
   patch: new KnownKeys<PatchOptions>('the options of a patch', {
     ...WRITE,

@@ -3,7 +3,8 @@
  * is a separate request, and all are in flight concurrently.
  */
 import { hasCode, RingKvError } from '../../../base/errors.ts'
-import { keyBytes, type Key } from '../../../base/ids.ts'
+import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
+import { quoted } from '../../../base/printable.ts'
 import type { ClientCore } from '../client-core.ts'
 import { PUT_KEYS } from '../../../net/wire/operation-table.ts'
 import { KnownKeys } from '../options/known-keys.ts'
@@ -15,6 +16,7 @@ import { putRequest } from './operations.ts'
 import {
   actorField,
   anyReplicaOf,
+  flagOf,
   readTime,
   type PutOptions,
   type ReadOptions,
@@ -34,6 +36,25 @@ export interface BatchEntry<V = ValueInput> extends Omit<
   readonly key: KeyInput
   /** The value to write. */
   readonly value: V
+}
+
+/** Options of `batchPut`. */
+export interface BatchOptions extends WriteOptions {
+  /** Return the error of a failed put as its result, instead of throwing. Default: false. */
+  readonly settled?: boolean
+}
+
+/** `details` of an error with code `BATCH_FAILED`. */
+export interface BatchDetails {
+  /** One per put, in the given order: its result, or the error with which it failed. */
+  readonly results: readonly (WriteResult | RingKvError)[]
+}
+
+/** Whether `error` is `BATCH_FAILED`, with the outcome of each put in `error.details.results`. */
+export function isBatchFailed(
+  error: unknown,
+): error is RingKvError<BatchDetails> & { readonly details: BatchDetails } {
+  return hasCode(error, 'BATCH_FAILED')
 }
 
 const ENTRY_KEYS = new KnownKeys<BatchEntry>('an entry of batchPut', {
@@ -145,8 +166,9 @@ export function groupByLeader<Name extends KeyName>(
 export async function batchPut(
   core: ClientCore,
   entries: readonly BatchEntry<AnyValueInput>[],
-  options: WriteOptions,
+  options: BatchOptions,
 ): Promise<(WriteResult | RingKvError)[]> {
+  const returnsErrors = flagOf('settled', options.settled)
   const keyspace = core.keyspaceOf(options)
   const deadlineMs = core.deadline(options)
   const { clusterClock } = core.dispatcher
@@ -180,7 +202,7 @@ export async function batchPut(
   const mayHaveWritten = settled.some(
     (result) => result.status === 'fulfilled' || isOutcomeUnknown(result.reason),
   )
-  return settled.map((result) => {
+  const results = settled.map((result) => {
     if (result.status === 'fulfilled') return result.value
     if (result.reason instanceof RingKvError) return result.reason
     if (!mayHaveWritten || options.signal?.aborted !== true) throw result.reason
@@ -189,6 +211,16 @@ export async function batchPut(
       'the call was aborted; this put did not take effect',
     )
     return Object.assign(notWritten, { cause: result.reason as unknown })
+  })
+  const failed = results.filter((result) => result instanceof RingKvError)
+  const [cause] = failed
+  if (returnsErrors || cause === undefined) return results
+  const key = quoted(keyText(puts[results.indexOf(cause)]!.key))
+  const message =
+    `${failed.length} of ${results.length} puts failed, and error.details.results has the outcome ` +
+    `of each; that of ${key} is ${cause.code}: ${cause.message}`
+  throw Object.assign(new RingKvError<BatchDetails>('BATCH_FAILED', message, { results }), {
+    cause,
   })
 }
 

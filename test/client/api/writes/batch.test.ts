@@ -1,7 +1,7 @@
 /** Multi-key reads and writes. */
 import assert from 'node:assert/strict'
 import type { RingKvError } from '../../../../src/base/errors.ts'
-import type { WriteResult } from '../../../../src/client/index.ts'
+import { isBatchFailed, type WriteResult } from '../../../../src/client/index.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { FakeCluster, outcomeOf } from '../../fake-cluster.ts'
 
@@ -40,7 +40,7 @@ describe('client: a batch with several puts of one key', () => {
     }
     const { result } = await outcomeOf(
       cluster.time,
-      (await cluster.client()).batchPut(entries),
+      (await cluster.client()).batchPut(entries, { settled: true }),
       1_000,
     )
     assert.equal((result![0] as RingKvError).code, 'QUOTA_EXCEEDED')
@@ -55,13 +55,42 @@ describe('client: a batch with several puts of one key', () => {
     const kv = await cluster.client()
     const { result } = await outcomeOf(
       cluster.time,
-      kv.batchPut(entries, { timeoutMs: 1_000 }),
+      kv.batchPut(entries, { timeoutMs: 1_000, settled: true }),
       10_000,
     )
     const codes = result!.map((one) => (one as RingKvError).code)
     assert.deepEqual(codes, ['OUTCOME_UNKNOWN', undefined, 'DEADLINE', 'DEADLINE'])
     assert.match((result![2] as RingKvError).message, /was not sent/)
   })
+})
+
+describe('client: a batch in which puts fail', () => {
+  const rows = ['a', 'b', 'c'].map((key) => ({ key, value: key }))
+
+  for (const code of ['QUOTA_EXCEEDED', 'CONFLICT', 'OUTCOME_UNKNOWN'] as const) {
+    it(`throws with the outcome of each put (${code})`, async () => {
+      for (const failing of ['a', 'c', 'bc', 'abc']) {
+        const cluster = new FakeCluster(['a:1'])
+        cluster.behaviour = ({ request, reply, reject }) => {
+          if (!failing.includes(request.put!.value!.string!)) reply(APPLIED)
+          else if (code !== 'OUTCOME_UNKNOWN') reject(code)
+        }
+        const batch = (await cluster.client()).batchPut(rows, { timeoutMs: 500 })
+        const { error } = await outcomeOf(cluster.time, batch, 5_000)
+        assert(isBatchFailed(error))
+        const { results } = error.details
+        assert.deepEqual(
+          results.map((result) => ('code' in result ? result.code : result.outcome)),
+          rows.map(({ key }) => (failing.includes(key) ? code : 'APPLIED')),
+        )
+        assert.match(
+          error.message,
+          new RegExp(`^${failing.length} of 3 .*"${failing[0]}" is ${code}`),
+        )
+        assert.equal(error.cause, results['abc'.indexOf(failing[0]!)])
+      }
+    })
+  }
 })
 
 describe('client: a non-strict getMany', () => {

@@ -31,8 +31,7 @@ describe('a range delete', () => {
 
   async function fill(prefix: string, count: number): Promise<void> {
     const entries = Array.from({ length: count }, (_, i) => ({ key: `${prefix}${i}`, value: 'v' }))
-    const results = await waitFor(kv.batchPut(entries, { keyspace }))
-    for (const result of results) assert(!(result instanceof RingKvError))
+    await waitFor(kv.batchPut(entries, { keyspace }))
   }
 
   async function countOf(prefix: string): Promise<number> {
