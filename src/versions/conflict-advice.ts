@@ -145,6 +145,11 @@ function adviceOnUnknown(cause: UnknownCause, { readAgain, overwrite }: Conflict
         'The stored edit includes this one only if it was made on top of it. Otherwise make this edit again, with a later dot.',
         'If two devices share an actor name, give each its own.',
       ]
+    case 'UNSEEN_VALUE':
+      return [
+        'After a merge, a patch or another edit, continue from the value and the context in "stored" of its result. Your own copy may lack the changes of others.',
+        readAgain,
+      ]
     case 'OTHER_INCARNATION':
     case 'AHEAD':
     case 'PRUNED':

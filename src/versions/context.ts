@@ -3,7 +3,7 @@
  *
  * | part | form |
  * | --- | --- |
- * | format | 1 byte: 1 = plain clock, 2 = any clock; plus 4 if the reader found no value |
+ * | format | 1 byte: 1 = plain clock, 2 = any clock; plus 4 if absent, plus 8 if unseen |
  * | timestamp | 8 bytes, big-endian |
  * | incarnation | varint length, UTF-8 |
  * | clock | format 2 only, as in version-codec.ts; format 1 means one event of the store |
@@ -23,6 +23,7 @@ import type { Context } from './version.ts'
 const FORMAT_PLAIN = 1
 const FORMAT_ANY = 2
 const FLAG_ABSENT = 4
+const FLAG_UNSEEN = 8
 const CHECKSUM_BYTES = 4
 
 /**
@@ -48,7 +49,7 @@ export function encodeContext(keyspace: KeyspaceId, key: Key, context: Context):
   const { incarnation, timestamp: at, clock } = context
   const plain = isPlainClock(clock, at, incarnation)
   let bytes: Buffer
-  if (plain && context.isAbsent !== true) {
+  if (plain && context.isAbsent !== true && context.isUnseen !== true) {
     if (template?.incarnation !== incarnation) {
       template = { incarnation, bytes: Buffer.from(encodeFields(context, plain)) }
     }
@@ -63,10 +64,11 @@ export function encodeContext(keyspace: KeyspaceId, key: Key, context: Context):
 
 /** Leaves the checksum 0. */
 function encodeFields(context: Context, plain: boolean): Buffer {
-  const { incarnation, timestamp: at, clock, isAbsent } = context
+  const { incarnation, timestamp: at, clock, isAbsent, isUnseen } = context
+  const flags = (isAbsent ? FLAG_ABSENT : 0) | (isUnseen ? FLAG_UNSEEN : 0)
   scratch
     .reset()
-    .u8((plain ? FORMAT_PLAIN : FORMAT_ANY) | (isAbsent ? FLAG_ABSENT : 0))
+    .u8((plain ? FORMAT_PLAIN : FORMAT_ANY) | flags)
     .u64be(at)
     .utf8(incarnation)
   if (!plain) writeClock(scratch, clock, incarnation)
@@ -82,15 +84,22 @@ export function absentContext(keyspace: KeyspaceId, key: Key, ofVersion: Uint8Ar
   return encodeContext(keyspace, key, { ...context, isAbsent: true })
 }
 
-/**
- * Marks a valid context as absent, for a client that does not know the keyspace's id. A CRC is
- * linear, so the change of the checksum does not depend on the bytes that precede the context.
- */
+/** Marks a valid context as absent, for a client that does not know the keyspace's id. */
 export function markedAbsent(context: Uint8Array): Uint8Array {
+  return withFlag(context, FLAG_ABSENT)
+}
+
+/** Marks a valid context for a holder that does not know its version's value. */
+export function markedUnseen(context: Uint8Array): Uint8Array {
+  return withFlag(context, FLAG_UNSEEN)
+}
+
+/** A CRC is linear, so its change does not depend on the bytes that precede the context. */
+function withFlag(context: Uint8Array, flag: number): Uint8Array {
   const end = context.length - CHECKSUM_BYTES
   if (end < 1) return context
   const marked = Buffer.from(context)
-  marked[0]! |= FLAG_ABSENT
+  marked[0]! |= flag
   const change = sumBytes(CHECKSUM_START, context, end) ^ sumBytes(CHECKSUM_START, marked, end)
   marked.writeInt32BE(marked.readInt32BE(end) ^ change, end)
   return marked
@@ -132,7 +141,7 @@ export function peekContext(bytes: Uint8Array): Context | undefined {
 
 function readContext(reader: ByteReader): Context {
   const first = reader.u8()
-  const format = first & ~FLAG_ABSENT
+  const format = first & ~(FLAG_ABSENT | FLAG_UNSEEN)
   if (format !== FORMAT_PLAIN && format !== FORMAT_ANY) {
     throw new MalformedBytes(`unknown context format ${first}`)
   }
@@ -142,7 +151,12 @@ function readContext(reader: ByteReader): Context {
     format === FORMAT_PLAIN ? plainClock(at, incarnation) : readClock(reader, incarnation)
   reader.expectEnd()
   const context = { incarnation, timestamp: at, clock }
-  return first === format ? context : { ...context, isAbsent: true }
+  if (first === format) return context
+  return {
+    ...context,
+    ...((first & FLAG_ABSENT) !== 0 && { isAbsent: true }),
+    ...((first & FLAG_UNSEEN) !== 0 && { isUnseen: true }),
+  }
 }
 
 function checksum(keyspace: KeyspaceId, key: Key, content: Uint8Array, end: number): number {

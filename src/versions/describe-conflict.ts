@@ -229,6 +229,7 @@ const CAUSES: Record<UnknownCause, string> = {
   PRUNED:
     "the key's version vector has been pruned, so it is unknown whether the writer missed a write",
   COLLECTED: 'the key does not exist, and its history from that time has been garbage-collected',
+  UNSEEN_VALUE: 'the context comes from a write that stored a value which it had not sent',
 }
 
 /**

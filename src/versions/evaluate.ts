@@ -305,6 +305,7 @@ function seenBy({ incoming, incarnation, prunedDots }: WriteInput): Seen | Unkno
   const { context, actor, ownDots } = incoming
   if (context === 'none') return { context: CONTEXT_OF_NOTHING, actor, ownDots, prunedDots }
   if (context === 'invalid') return 'MALFORMED'
+  if (context.isUnseen) return 'UNSEEN_VALUE'
   const isOfNothing = context.isAbsent === true && context.timestamp === 0
   if (context.incarnation !== incarnation && !isOfNothing) return 'OTHER_INCARNATION'
   return { context, actor, ownDots, prunedDots }

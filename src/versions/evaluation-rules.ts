@@ -26,6 +26,10 @@ const INTRODUCED_BY = {
   hasAbsentContexts: FEATURES.documents,
   /** The reply to a write has the context of its version. */
   returnsContexts: FEATURES.documents,
+  /** A context may be marked as unseen. Before: such a context is malformed. */
+  hasUnseenContexts: FEATURES.pairedContexts,
+  /** The conflict log drops the records that the GC point has passed. */
+  collectsConflicts: FEATURES.pairedContexts,
   /** Merge rules apply in every position of a document, and sorted arrays merge cheaply. */
   appliesRulesEverywhere: FEATURES.fieldMerges,
   /** Patches and merges compare numbers by value. Before: by their text. */

@@ -98,6 +98,11 @@ export interface Context {
    * evaluation version 5.
    */
   readonly isAbsent?: true
+  /**
+   * A write returned the context, and stored something other than what it had sent. Every write
+   * with such a context is rejected.
+   */
+  readonly isUnseen?: true
 }
 
 /**
@@ -184,6 +189,11 @@ export type UnknownCause =
    * garbage-collected.
    */
   | 'COLLECTED'
+  /**
+   * The context was returned by a write whose result its writer had not sent, such as a merge or a
+   * patch. Continue from the result's `stored`, or read the key.
+   */
+  | 'UNSEEN_VALUE'
 
 /**
  * Further details of a conflict: the cause of an `UNKNOWN_CONTEXT`, or the range of

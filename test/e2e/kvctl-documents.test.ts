@@ -125,12 +125,12 @@ describe('kvctl with documents', () => {
       patch doc:q '{"n":1}'
       put doc:r 5 --document`,
     )
-    const [moved] = (await data(`txn -f ${script}`))['results'] as { context: string }[]
+    const [moved] = (await data(`txn -f ${script}`))['results'] as { stored: { context: string } }[]
     await kvctl(`txn -f ${script}`, 4)
     assert.equal(await kvctl('get doc:p'), '{"a":5}')
     assert.equal(await kvctl('get doc:q'), '{"n":1}')
     assert.deepEqual((await data('get doc:r'))['value'], { json: 5 })
-    await kvctl(`put doc:p 1 --context=${moved!.context} --on-conflict abort`)
+    await kvctl(`put doc:p 1 --context=${moved!.stored.context} --on-conflict abort`)
   })
 
   it('rejects bad input with its cause, and changes nothing', async () => {

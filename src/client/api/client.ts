@@ -136,13 +136,13 @@ const IMPORT_KEYS = new KnownKeys<Pick<OfflineOptions, 'wallMicros'>>('the optio
 })
 
 /** The result of `increment`. */
-export interface IncrementResult extends WriteResult {
+export interface IncrementResult extends WriteResult<bigint> {
   /** The new value. `undefined` if the request was retried and the value is no longer stored. */
   readonly value: bigint | undefined
 }
 
 /** The result of `listAppend`, `listPrepend` and `listRemove`. */
-export interface ListResult extends WriteResult {
+export interface ListResult extends WriteResult<readonly Scalar[]> {
   /**
    * The new list. `undefined` with `omitValue`, or if the request was retried and the value is no
    * longer stored.

@@ -5,6 +5,7 @@
 import { keyOfBytes, keyString } from '../../base/ids.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { peekContext } from '../../versions/context.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import { isDocument, rootOf, type JsonData } from './documents.ts'
 import {
@@ -66,12 +67,17 @@ export interface WriteResult<V = Value> {
    */
   readonly value: V | undefined
   /**
-   * The context of the new version, for the next write. It belongs to `value` if that is set, and
-   * otherwise to what was written. It is absent if the caller does not know the version's value:
-   * after `LOST`, with `omitValue`, or if a retry no longer finds the version. Read the key then.
-   * It is also absent below cluster version 9, and without the `read` permission.
+   * The context for a next write that is based on the value that this one sent. If something else
+   * was stored (a merged value, `LOST`, any edit), or a retry no longer finds the version, that
+   * write fails with `CONFLICT`: continue from `stored`, or read the key. It is absent below
+   * cluster version 9, and without the `read` permission.
    */
   readonly context?: Uint8Array
+  /**
+   * The key's new value after a merge, a patch, an increment or a list edit, with the context for a
+   * next write that is based on it. Absent if `value` or `context` is.
+   */
+  readonly stored?: { readonly value: V; readonly context: Uint8Array }
 }
 
 export type WireRow = wire.Row.$Properties
@@ -115,7 +121,12 @@ export function decodeWritten(written: WireWritten): WriteResult {
   const timestamp = written.timestamp ?? 0
   const value = decodeValue(written.value)
   if (!written.context?.length) return { outcome, timestamp, value }
-  return { outcome, timestamp, value, context: new Uint8Array(written.context) }
+  const context = new Uint8Array(written.context)
+  if (value === undefined) return { outcome, timestamp, value, context }
+  // During an upgrade, a node of release 0.15.0 returns the context of the value as the only one.
+  const ofValue = written.valueContext?.length ? new Uint8Array(written.valueContext) : context
+  if (peekContext(ofValue)?.isUnseen) return { outcome, timestamp, value, context }
+  return { outcome, timestamp, value, context, stored: { value, context: ofValue } }
 }
 
 export function decodeOutcome(outcome: wire.WriteOutcome | null | undefined): WriteOutcome {

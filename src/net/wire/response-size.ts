@@ -74,9 +74,7 @@ export function shrinkResponse(
 }
 
 function withoutValue(written: wire.WriteResponse.$Properties): wire.WriteResponse.$Properties {
-  const hasValue = written.value != null
-  // The context of a computed value is of use only with that value.
-  return { ...written, value: null, ...(hasValue && { context: null }), valueTooLarge: hasValue }
+  return { ...written, value: null, valueContext: null, valueTooLarge: written.value != null }
 }
 
 function rowsOf(response: wire.Response.$Properties): readonly wire.Row.$Properties[] {

@@ -323,12 +323,13 @@ function prunedDotsOf(
 
 function contextOf(
   { keyspace, key, context }: Compared,
-  { hasAbsentContexts }: EvaluationRules,
+  { hasAbsentContexts, hasUnseenContexts }: EvaluationRules,
 ): Context | 'none' | 'invalid' {
   if (context.length === 0) return 'none'
   const decoded = decodeContext(keyspace, key, context)
   // Replicas of earlier releases cannot decode the context of a missing key.
   if (decoded?.isAbsent && !hasAbsentContexts) return 'invalid'
+  if (decoded?.isUnseen && !hasUnseenContexts) return 'invalid'
   return decoded ?? 'invalid'
 }
 

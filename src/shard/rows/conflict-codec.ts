@@ -62,6 +62,7 @@ const CAUSES: readonly UnknownCause[] = [
   'OWN_DOT_OLD',
   'PRUNED',
   'COLLECTED',
+  'UNSEEN_VALUE',
 ]
 
 const HAS_BASE = 1

@@ -1,7 +1,7 @@
 /** Editing any value: contexts of writes and of missing keys, `update`, and call options. */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
-import { json, OfflineSession } from '../../../src/client/index.ts'
+import { clockOf, json, OfflineSession, type WriteResult } from '../../../src/client/index.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { addRole, addUser } from '../../../src/server/services/admin/users.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
@@ -34,10 +34,8 @@ describe('the edit loop', () => {
       () => kv.put('own', {}),
       () => kv.mergePatch('own', { a: 1 }),
     ]) {
-      assert.deepEqual(
-        (await run<{ context?: Uint8Array }>(write())).context,
-        (await run(kv.get('own')))!.context,
-      )
+      const result = await run<WriteResult<unknown>>(write())
+      assert.deepEqual((result.stored ?? result).context, (await run(kv.get('own')))!.context)
     }
     const deleted = await run(kv.delete('own'))
     assert.equal(
@@ -53,17 +51,6 @@ describe('the edit loop', () => {
     assert.equal(await valueOf('price'), 999n)
   })
 
-  it('returns no context for a value that the writer has not seen', async () => {
-    assert.equal(
-      (await run(kv.mergePatch('unseen', { a: 1 }, { omitValue: true }))).context,
-      undefined,
-    )
-    const early = cluster.node(1).node.clock.peek()
-    await run(bob.put('unseen', 'theirs'))
-    const lost = await run(kv.put('unseen', 'mine', { ownDots: [early], onConflict: 'lww' }))
-    assert.deepEqual([lost.outcome, lost.context], ['LOST', undefined])
-  })
-
   it("returns no context of another writer's version for a replayed edit or its retry", async () => {
     const ada = cluster.client(1)
     const ownDots = [cluster.node(1).node.clock.peek()]
@@ -75,7 +62,10 @@ describe('the edit loop', () => {
     // The first request is deduplicated by its own dot, and the second by its operation id.
     const header = ada.header()
     for (const { timestamp, context } of [await send(header), await send(header)]) {
-      assert.deepEqual([timestamp, context!.length], [theirs.timestamp, 0])
+      assert.equal(timestamp, theirs.timestamp)
+      await assert.rejects(run(kv.put('replayed', 'again', { context: context! })), {
+        code: 'CONFLICT',
+      })
     }
     assert.equal(await valueOf('replayed'), 'theirs')
   })
@@ -84,9 +74,11 @@ describe('the edit loop', () => {
     const keys = [...keysOfShards(cluster, 'last').values()]
     const then = [keys[0]!, ...keys].map((key) => ({ op: 'put', key, value: 'a' }) as const)
     const { results } = await run(kv.transactOnce({ then }, { contexts: true }))
+    const [overwritten, ...last] = results!.map((result) => (result as WriteResult).context!)
+    assert.deepEqual(clockOf(overwritten!).counters, {})
     assert.deepEqual(
-      results!.map((result) => result.kind === 'written' && result.context),
-      [undefined, ...(await run(kv.getMany(keys))).map((entry) => entry!.context)],
+      last,
+      (await run(kv.getMany(keys))).map((entry) => entry!.context),
     )
   })
 

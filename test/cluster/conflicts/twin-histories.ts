@@ -111,8 +111,11 @@ export class Run {
     const { context } = this.forms[writer]!
     const options = { ...operation, context, onConflict: this.policy() }
     const result = await this.note(this.write(this.clients[writer]!, options))
-    const goesOn = this.number() % 2 === 0 && result?.context !== undefined
-    this.forms[writer] = goesOn ? { value: await this.value(), context: result.context } : undefined
+    const goesOn =
+      this.number() % 2 === 0 && result?.context !== undefined && result.outcome !== 'LOST'
+    this.forms[writer] = goesOn
+      ? { value: await this.value(), context: (result.stored ?? result).context! }
+      : undefined
   }
 
   async fetch(writer: number): Promise<void> {

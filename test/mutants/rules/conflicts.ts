@@ -24,6 +24,14 @@ export const CONFLICTS: MutantGroup = {
       caughtBy: { tests: [COMPARISON] },
     },
     {
+      name: 'context-vouches-for-merge',
+      rule: 'the plain context of a write vouches only for the value that it sent',
+      where: 'src/server/gateway/shared/paired-contexts.ts',
+      find: 'context: isAsSent ? context : markedUnseen(context),',
+      put: 'context: isAsSent || value ? context : markedUnseen(context),',
+      caughtBy: { tests: ['test/cluster/conflicts/paired-contexts.test.ts'] },
+    },
+    {
       name: 'duplicate-applied-again',
       rule: 'an edit whose dot the key already has is reported as applied, and has no effect',
       where: 'src/versions/compare.ts',

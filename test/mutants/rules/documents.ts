@@ -185,8 +185,8 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       name: 'context-without-permission',
       rule: 'the context of a write needs the read permission',
       where: 'src/server/gateway/shared/context.ts',
-      find: 'mayRead ? result :',
-      put: 'true ? result :',
+      find: 'return mayRead ?',
+      put: 'return true ?',
       caughtBy: { tests: [EDIT_LOOP] },
     },
     {

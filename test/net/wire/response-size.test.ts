@@ -41,10 +41,18 @@ describe('an oversized response', () => {
     }
   })
 
-  it('reports a single write as applied, and omits its value and context', () => {
-    const response = { written: { ...written.written, context: Buffer.from('c') } }
+  it('reports a single write as applied, and omits its value and the context of that', () => {
+    const context = Buffer.from('c')
+    const response = { written: { ...written.written, context, valueContext: Buffer.from('v') } }
     assert.deepEqual(shrinkResponse(response, TOO_MUCH), {
-      written: { outcome: 1, timestamp: 9, value: null, context: null, valueTooLarge: true },
+      written: {
+        outcome: 1,
+        timestamp: 9,
+        value: null,
+        context,
+        valueContext: null,
+        valueTooLarge: true,
+      },
     })
   })
 

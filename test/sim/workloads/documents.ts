@@ -86,10 +86,12 @@ export class Documents implements Workload {
         return
       }
       const mine = known && added(known.cart)
-      const { value = mine, context } = await (known === undefined
+      const result = await (known === undefined
         ? client.patch<Cart>(key, patchOf(item), { timeoutMs })
         : client.put(key, mine!, { timeoutMs, context: known.context, merge: RULES }))
-      if (context === undefined) return
+      const isAsSent = known !== undefined && result.outcome === 'APPLIED'
+      const { value, context } = result.stored ?? { value: mine, context: result.context }
+      if (context === undefined || (result.stored === undefined && !isAsSent)) return
       assert(idsOf(key, value!).has(id), `${key}: the result of adding ${id} lacks it`)
       this.lastWritten.set(`${worker.process} ${key}`, { cart: value!, context })
     }

@@ -8,6 +8,7 @@ import type {
   Value,
 } from '../../../client/index.ts'
 import { contextText } from './conflict-text.ts'
+import { storedData } from './write-result.ts'
 import { addDecideCommands } from './decide-commands.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
@@ -205,5 +206,6 @@ function rowData(row: ResultRow): object {
     ...(isMismatch(row) ? { error: 'TYPE_MISMATCH' } : {}),
     timestamp: versionOf(result) ?? 0,
     ...(context?.length ? { context: contextText(context) } : {}),
+    ...(result?.kind === 'written' ? storedData(result) : {}),
   }
 }

@@ -43,5 +43,12 @@ function writeData(key: KeyInput, result: WriteResult<AnyValue>): object {
     timestamp: result.timestamp,
     ...(result.value === undefined ? {} : { value: jsonOfValue(result.value) }),
     ...(result.context === undefined ? {} : { context: contextText(result.context) }),
+    ...storedData(result),
   }
+}
+
+/** The member `stored` of a result as JSON, if it has one. */
+export function storedData({ stored }: WriteResult<AnyValue>): object {
+  if (stored === undefined) return {}
+  return { stored: { value: jsonOfValue(stored.value), context: contextText(stored.context) } }
 }

@@ -42,7 +42,7 @@ export interface OneShotOptions extends CallOptions, ActorOption {
    */
   readonly lock?: boolean
   /**
-   * Return the `context` of the last write of each key, which costs a read after the commit.
+   * Return the `context` and `stored` of each write, which costs a read after the commit.
    * Default: false.
    */
   readonly contexts?: boolean

@@ -161,9 +161,10 @@ function decodeOwnDots(dots: readonly number[] | null | undefined): readonly num
   return dots
 }
 
-/** A write's result with the context of its version, if the writer may have that. */
+/** A write's result with the contexts of `WriteResponse`, if the writer may have them. */
 export interface Written extends WriteResult {
   readonly context?: Uint8Array | undefined
+  readonly valueContext?: Uint8Array | undefined
 }
 
 /** `generatedId` is the id that the gateway generated because the request had none. */
@@ -177,5 +178,6 @@ export function encodeWriteResult(
     value: result.value === undefined ? null : encodeValue(result.value),
     id: generatedId === undefined ? null : encodeOperationId(generatedId),
     context: result.context ?? null,
+    valueContext: result.valueContext ?? null,
   }
 }

@@ -34,6 +34,9 @@ import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { requestHashOf, type RequestContent } from './request-hash.ts'
 import { Turns } from '../../flow/scheduling/turns.ts'
+import { withPairedContexts } from './paired-contexts.ts'
+import type { WriteOperation } from '../../../shard/messages/command.ts'
+import { hasFeature } from '../../../base/features.ts'
 import { UnaryWriter } from './unary-writer.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import type { LimitName } from '../../../flow/limits.ts'
@@ -249,16 +252,18 @@ export class GatewayContext {
   }
 
   /**
-   * The result of a write, without its context unless the caller may read the key: the context's
-   * clock names the key's other writers.
+   * The result of a write as its caller gets it. It has contexts only if the caller may read the
+   * key, because their clock names the key's other writers.
    */
-  visibleTo({ identity }: Requester, { keyspace, key }: KeyRef, result: Written): Written {
+  visibleTo({ identity }: Requester, write: WriteOperation, result: Written): Written {
     const { access, cluster } = this.options
-    if (!access.isSecure || result.context === undefined) return result
+    if (!hasFeature(cluster.view, 'documents')) return result
+    if (!access.isSecure) return withPairedContexts(write, result)
+    const { keyspace, key } = write
     const permissions = access.isStillValid(identity) && access.authorizerFor(identity).permissions
     const mayRead =
       permissions && permissions.coversKey('read', cluster.keyspaceName(keyspace), keyBytes(key))
-    return mayRead ? result : { ...result, context: undefined }
+    return mayRead ? withPairedContexts(write, result) : { ...result, context: undefined }
   }
 
   /** @throws RingKvError KEYSPACE_UNKNOWN if the keyspace was dropped */

@@ -15,7 +15,7 @@ import { findWrittenVersion } from '../shared/earlier-attempt.ts'
 import { laterWrites } from './result-rebuilder.ts'
 
 /**
- * A write whose version cannot be read gets no context.
+ * A write whose version was overwritten or cannot be read gets a context that is marked as unseen.
  * @param operations those of the branch that ran
  */
 export function addContexts(
@@ -34,15 +34,18 @@ export function addContexts(
   }
   outcome.results.forEach((result, i) => {
     const write = operations[i]!
-    if (write.op === 'get' || !('outcome' in result) || isWrittenLater[i]!) return
+    if (write.op === 'get' || !('outcome' in result)) return
     const { keyspace, key } = write
-    if (!revealsVersion(write, result.outcome) || !context.cluster.rules(keyspace)) return
+    if (!context.cluster.rules(keyspace)) return
+    if (isWrittenLater[i]! || !revealsVersion(write, result.outcome)) {
+      results[i] = context.visibleTo(from, write, result)
+      return
+    }
     pending++
     const locations = [{ keyspace, token: context.tokenOf(keyspace, key) }]
     findWrittenVersion(context, { key, locations, at: outcome.timestamp, deadlineMs }, (found) => {
-      if (!(found instanceof RingKvError)) {
-        results[i] = context.visibleTo(from, write, { ...result, context: found?.row.context })
-      }
+      const row = found instanceof RingKvError ? undefined : found?.row
+      results[i] = context.visibleTo(from, write, { ...result, context: row?.context })
       finishOne()
     })
   })

@@ -273,7 +273,7 @@ export const transactionBody = z.strictObject({
     .boolean()
     .describe('Reserve the keys first, if they span shards. Set it after RETRY.')
     .optional(),
-  contexts: z.boolean().describe('Return the context of the last write of each key.').optional(),
+  contexts: z.boolean().describe('Return the contexts of the writes.').optional(),
   actor: actor.optional(),
 })
 

@@ -36,7 +36,15 @@ export const written = z.object({
   outcome,
   timestamp,
   value: value.optional(),
-  context: context.optional(),
+  context: context
+    .describe(
+      'For a next write that is based on what was sent. It conflicts unless that was stored.',
+    )
+    .optional(),
+  stored: z
+    .object({ value: value.optional(), context })
+    .describe("The key's new value, with the context for a next write that is based on it.")
+    .optional(),
 })
 
 export const collection = z.object({

@@ -36,11 +36,14 @@ export function historyOf({
 }
 
 export function writtenOf(written: wire.WriteResponse.$Properties): Written {
+  const value = jsonOfValue(written.value)
+  const context = opaqueText(written.valueContext)
   return {
     outcome: OUTCOMES[written.outcome! - 1]!,
     timestamp: written.timestamp!,
-    value: jsonOfValue(written.value),
+    value,
     context: opaqueText(written.context),
+    stored: context === undefined ? undefined : { value, context },
   }
 }
 

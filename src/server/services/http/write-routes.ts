@@ -83,7 +83,10 @@ export const patchRoute: Route<z.infer<typeof patchQuery>> = {
     const text = jsonOfBody(request.body)
     const op = request.type === JSON_PATCH_TYPE ? 'patch' : 'mergePatch'
     const patch = patchField({ op, text, ifExists: request.query.ifExists === true })
-    return replyOf(withContextOfValue(await write(request, 'patch', patch)))
+    const written = await write(request, 'patch', patch)
+    // A client that has named the version to patch has missed no change.
+    const known = preconditionOfWrite(request.headers)?.kind === 'version' && written.stored
+    return replyOf(known ? { ...written, context: known.context } : written)
   },
 }
 
@@ -101,10 +104,9 @@ export const mergeRoute: Route<WriteQuery> = {
     const reader = exchange.notationReader()
     const put = await exchange.sliced(fieldsOf(await envelopeOf(mergeBody, request), reader))
     const written = await write(request, 'put', put)
-    const isOwn = written.outcome === 'APPLIED' || written.outcome === 'WON'
-    const value = isOwn ? jsonOfValue(put.value) : written.value
-    const isComplete = value !== undefined && written.context !== undefined
-    return replyOf(isComplete ? { ...written, value } : await withStoredVersion(request, written))
+    const stored =
+      written.stored ?? sentVersion(put, written) ?? (await readVersion(request, written))
+    return replyOf({ ...written, value: stored?.value, stored })
   },
 }
 
@@ -135,23 +137,25 @@ function replyOf(written: Written, hasTag = false): Reply {
   return jsonReply(written, headers)
 }
 
-/** A client that paired the context with its own copy would next erase the other side's change. */
-function withContextOfValue(written: Written): Written {
-  return written.value === undefined ? { ...written, context: undefined } : written
+/** The value that was sent, if the write's context vouches for it. */
+function sentVersion({ value }: Write, { context }: Written): Written['stored'] {
+  if (context === undefined || peekContext(Buffer.from(context, 'base64url'))?.isUnseen)
+    return undefined
+  return { value: jsonOfValue(value), context }
 }
 
 /** Reads the version that a merge has left. The write has been applied, even if this read fails. */
-async function withStoredVersion(
+function readVersion(
   { exchange, keyspace, key }: WriteRequest,
-  { outcome, timestamp }: Written,
-): Promise<Written> {
-  const stored = await exchange
+  { timestamp }: Written,
+): Promise<Written['stored']> {
+  return exchange
     .ask('get', { keyspace, key, at: timestamp }, ({ get }) => {
       const row = get!.row!
-      return { value: jsonOfValue(row.value), context: opaqueText(row.context) }
+      const context = opaqueText(row.context)
+      return context === undefined ? undefined : { value: jsonOfValue(row.value), context }
     })
     .catch(() => undefined)
-  return withContextOfValue({ outcome, timestamp, ...stored })
 }
 
 /** Executes a write under the precondition of its request. */
@@ -205,8 +209,10 @@ function conditional(
   else if (required.kind === 'version' && kind === 'patch') {
     // A patch takes no context. The timestamp must be the same in every attempt, also after the
     // keyspace was replaced, or a retry would count as a different request.
-    compare.push({ ...target, timestamp: peekContext(required.context)?.timestamp ?? 0 })
-    if (isForeign(request, required.context)) compare.push({ ...target, exists: false })
+    const seen = peekContext(required.context)
+    compare.push({ ...target, timestamp: seen?.timestamp ?? 0 })
+    if (seen?.isUnseen || isForeign(request, required.context))
+      compare.push({ ...target, exists: false })
   } else if (required.kind === 'version') {
     checked = {
       ...own,

@@ -200,15 +200,16 @@ describe('the routes of the HTTP API', () => {
     assert.deepEqual([first.outcome, first.value], ['APPLIED', { json: { tea: 1 } }])
     const second = (await merge(none, { jam: 1 })).json
     assert.deepEqual([second.outcome, second.value], ['MERGED', { json: { jam: 1, tea: 1 } }])
-    assert.equal(second.context, await contextOf('cart'))
-    await merge(second.context, { jam: 1, tea: 2 })
-    const refused = await merge(second.context, { jam: 1, tea: 4 })
+    assert.deepEqual(first.stored, { value: first.value, context: first.context })
+    assert.deepEqual(second.stored, { value: second.value, context: await contextOf('cart') })
+    await merge(second.stored.context, { jam: 1, tea: 2 })
+    const refused = await merge(second.stored.context, { jam: 1, tea: 4 })
     assertProblem(refused, 409, 'CONFLICT')
     assert.deepEqual(refused.json.conflicts[0].fields, [
       { path: '/tea', base: 1, theirs: 2, mine: 4, truncated: false },
     ])
     const counted = await merge(
-      second.context,
+      second.stored.context,
       { jam: 1, tea: 4 },
       { merge: { '/tea': 'counter' } },
     )
@@ -254,7 +255,30 @@ describe('the routes of the HTTP API', () => {
       value: 'mine',
       onConflict: 'lww',
     })
-    assert.deepEqual(json, { outcome: 'LOST', timestamp, value: 'theirs', context })
+    assert.deepEqual(json, {
+      outcome: 'LOST',
+      timestamp,
+      value: 'theirs',
+      stored: { value: 'theirs', context },
+    })
+  })
+
+  it('refuse every write with the plain context of a merge or patch that stored more', async () => {
+    const { context } = (await api.ok('PUT /keys/note', { body: '' })).json
+    const patched = await api.ok('PATCH /keys/note', { title: 'Minutes' }, MERGE_PATCH)
+    const refuses = async ({ json, headers }: typeof patched) => {
+      assert.equal(headers['ringkv-context'], json.context)
+      const merge = await api.send('POST /merge/note', { context: json.context, value: {} })
+      assertProblem(merge, 409, 'CONFLICT')
+      assert.equal(merge.json.conflicts[0].cause, 'UNSEEN_VALUE')
+      const tag = { 'if-match': `"${json.context}"` }
+      assertProblem(await api.send('PUT /keys/note', {}, tag), 412, 'CONFLICT')
+      const patch = await api.send('PATCH /keys/note', { title: null }, { ...MERGE_PATCH, ...tag })
+      assertProblem(patch, 412, 'CONFLICT')
+    }
+    await refuses(patched)
+    await refuses(await api.ok('POST /merge/note', { context, value: { body: 'We' } }))
+    assert.deepEqual((await api.ok('GET /keys/note')).json, { body: 'We', title: 'Minutes' })
   })
 
   it('patch a document, or leave it unchanged', async () => {
@@ -263,7 +287,7 @@ describe('the routes of the HTTP API', () => {
     await api.ok('PATCH /keys/doc', { n: 1 }, MERGE_PATCH)
     const { json, headers } = await patch([{ op: 'increment', path: '/n', value: 2 }])
     assert.deepEqual(
-      [json.value, json.context, headers.etag],
+      [json.stored.value, json.stored.context, headers.etag],
       [{ json: { n: 3 } }, await contextOf('doc'), undefined],
     )
     assertProblem(await patch([{ op: 'test', path: '/n', value: 1 }]), 409, 'PATCH_FAILED')
