@@ -82,6 +82,7 @@ try:
     put(b"greeting", kv.Value(string="hey"), context=context)
 except grpc.RpcError as failure:
     conflict = error_of(failure).conflicts[0]
+    assert not (conflict.theirs.truncated or conflict.mine.truncated)  # else get the key
     print("conflict:", conflict.theirs.value.string, "against", conflict.mine.value.string)
 
 # Resend a request, as after a lost response. The operation id deduplicates it.

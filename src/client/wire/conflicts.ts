@@ -2,6 +2,7 @@
  * The SDK's conflict types, decoded from a `CONFLICT` error or from a shard's conflict log.
  * `describeConflict` formats them as text.
  */
+import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyString, keyText, timestamp, type OperationId } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ConflictWords } from '../../versions/conflict-advice.ts'
@@ -30,8 +31,13 @@ export interface ConflictSide {
    * rejection.
    */
   readonly timestamp: number
-  /** The value, truncated to 4 KiB (see `truncated`); `undefined` for a deletion. */
+  /**
+   * The whole value; `undefined` for a deletion. If the side has a `preview`, reading this throws
+   * `ANSWER_TOO_LARGE`: read the key, or call `conflicts` with `at`.
+   */
   readonly value: Value | undefined
+  /** In place of `value` if the side is truncated: up to 4 KiB of it, for display. */
+  readonly preview?: Value
   /** The `actor` of the client that wrote the version; empty if it had none. */
   readonly author: string
   /** Whether the value or the clock is truncated. `conflicts` with `at` returns them in full. */
@@ -52,8 +58,13 @@ export interface ConflictField {
   readonly theirs: JsonData | undefined
   /** The value of the attempted write; `undefined` if it removes the field. */
   readonly mine: JsonData | undefined
-  /** Whether a value was truncated to 256 bytes, or the path to 512. */
+  /**
+   * Whether a value has more than 256 bytes, or the path was cut to 512. Reading `base`, `theirs`
+   * or `mine` then throws `ANSWER_TOO_LARGE`, unless that value is absent.
+   */
   readonly truncated: boolean
+  /** In place of the three values if `truncated` is set: up to 256 bytes of each, for display. */
+  readonly preview?: Pick<ConflictField, 'base' | 'theirs' | 'mine'>
 }
 
 /** The explanation of a conflicting write to one key. */
@@ -167,24 +178,55 @@ function decodeDetail({ cause, overlap }: wire.Conflict.$Properties): ConflictDe
 }
 
 function decodeField(field: wire.ConflictField.$Properties): ConflictField {
-  const [base, theirs, mine] = [field.base, field.theirs, field.mine].map((text) =>
+  const texts = field.preview ?? field
+  const [base, theirs, mine] = [texts.base, texts.theirs, texts.mine].map((text) =>
     text ? dataOf(text) : undefined,
   )
-  return { path: field.path ?? '', base, theirs, mine, truncated: field.truncated ?? false }
+  const values = { base, theirs, mine }
+  const decoded = { path: field.path ?? '', ...values, truncated: field.truncated ?? false }
+  if (!decoded.truncated) return decoded
+  const cut = { ...decoded, preview: values }
+  for (const [name, value] of Object.entries(values)) if (value !== undefined) withhold(cut, name)
+  return cut
 }
 
 function decodeSide(
   encoded: wire.ConflictSide.$Properties | null | undefined,
 ): ConflictSide | undefined {
   if (encoded === null || encoded === undefined) return undefined
-  return {
+  return withPreview({
     timestamp: encoded.timestamp ?? 0,
-    value: decodeValue(encoded.value),
+    value: decodeValue(encoded.preview ?? encoded.value),
     author: encoded.author ?? '',
     truncated: encoded.truncated ?? false,
     clock: { ...encoded.clock?.counters },
     clockDropped: encoded.clock?.dropped ?? 0,
+  })
+}
+
+/** Moves the value of a truncated side to `preview`. */
+export function withPreview(side: ConflictSide): ConflictSide {
+  if (!side.truncated || side.value === undefined) return side
+  return withhold({ ...side, preview: side.value }, 'value')
+}
+
+/**
+ * Makes reading a property fail, since `undefined` would pass for a deletion. It is not enumerable,
+ * so the error that contains it can still be logged and serialized.
+ */
+function withhold<Owner extends object>(owner: Owner, name: string): Owner {
+  const get = (): never => {
+    throw new RingKvError(
+      'ANSWER_TOO_LARGE',
+      `the conflict has only a "preview" of "${name}": read the key for its value and context, or call conflicts() with "at" for all sides`,
+    )
   }
+  return Object.defineProperty(owner, name, { get, enumerable: false })
+}
+
+/** As much of a side's value as the conflict has, for display; `undefined` for a deletion. */
+export function displayedValue(side: ConflictSide | undefined): Value | undefined {
+  return side?.preview ?? side?.value
 }
 
 // ---- formatting ---------------------------------------------------------------------------------
@@ -207,24 +249,22 @@ function fieldsOf({ fields, fieldCount = 0 }: Conflict): FieldsDetail | undefine
   if (fields === undefined) return undefined
   const typed = (data: JsonData | undefined): JsonValue | undefined =>
     data === undefined ? undefined : (typedValue(json(data)) as JsonValue)
-  const all = fields.map(({ base, theirs, mine, ...rest }) => {
-    return { ...rest, base: typed(base), theirs: typed(theirs), mine: typed(mine) }
+  const all = fields.map((field) => {
+    const { path, truncated } = field
+    const { base, theirs, mine } = field.preview ?? field
+    return { path, truncated, base: typed(base), theirs: typed(theirs), mine: typed(mine) }
   })
   return { kind: 'fields', fields: all, count: fieldCount }
 }
 
-function sideOf({
-  timestamp: at,
-  clock,
-  clockDropped,
-  value,
-  ...rest
-}: ConflictSide): VersionsSide {
+function sideOf(side: ConflictSide): VersionsSide {
+  const { timestamp: at, clock, clockDropped, author, truncated } = side
   const actors = Object.keys(clock).sort()
   return {
-    ...rest,
+    author,
+    truncated,
     timestamp: timestamp(at),
     clock: { actors, counters: actors.map((actor) => clock[actor]!), dropped: clockDropped },
-    value: typedValue(value),
+    value: typedValue(displayedValue(side)),
   }
 }

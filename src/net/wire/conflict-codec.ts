@@ -102,7 +102,7 @@ function encodeExplanation(explanation: ConflictExplanation): wire.Conflict.$Pro
 export function withDocumentsApart(error: wire.Error.$Properties): wire.Error.$Properties {
   const { conflicts } = error
   const hasDocument = conflicts?.some(({ base, theirs, mine }) =>
-    [base, theirs, mine].some((side) => typeof side?.value?.json === 'string'),
+    [base, theirs, mine].some((side) => typeof (side?.value ?? side?.preview)?.json === 'string'),
   )
   return hasDocument === true ? { ...error, conflicts: [], documentConflicts: conflicts! } : error
 }
@@ -110,7 +110,8 @@ export function withDocumentsApart(error: wire.Error.$Properties): wire.Error.$P
 function encodeField(field: ConflictingField): wire.ConflictField.$Properties {
   const text = (side: 'base' | 'theirs' | 'mine'): string => fromUtf8(field[side]?.value ?? '')
   const { path, truncated } = field
-  return { path, base: text('base'), theirs: text('theirs'), mine: text('mine'), truncated }
+  const values = { base: text('base'), theirs: text('theirs'), mine: text('mine') }
+  return truncated ? { path, truncated, preview: values } : { path, truncated, ...values }
 }
 
 function encodeSide(side: ConflictSide): wire.ConflictSide.$Properties {
@@ -118,7 +119,7 @@ function encodeSide(side: ConflictSide): wire.ConflictSide.$Properties {
   return {
     timestamp: at,
     clock: encodeClock(clock),
-    value: value === undefined ? null : encodeValue(value),
+    [truncated === true ? 'preview' : 'value']: value === undefined ? null : encodeValue(value),
     author,
     truncated: truncated === true,
   }

@@ -107,7 +107,8 @@ function encodeTrailer(error: wire.Error.$Properties): Buffer {
 }
 
 function withoutValue(side: wire.ConflictSide.$Properties | null | undefined) {
-  return side?.value == null ? (side ?? null) : { ...side, value: null, truncated: true }
+  if ((side?.value ?? side?.preview) == null) return side ?? null
+  return { ...side, value: null, preview: {}, truncated: true }
 }
 
 function cutText(text: string): string {

@@ -140,6 +140,42 @@ describe('a conflict', () => {
     cluster.assertHealthy()
   })
 
+  it('has each value whole, or fails where it is used', async () => {
+    await start(1)
+    const client = await connect('ada')
+    const SHAPES = {
+      text: (text: string) => text,
+      bytes: (text: string) => new Uint8Array(Buffer.from(text)),
+      list: (text: string) => [text.slice(0, 9), text.slice(9)],
+      document: (text: string) => ({ text }),
+    }
+    let withheld = 0
+    const check = (read: () => unknown, preview: unknown, whole: unknown): void => {
+      if (preview === undefined) assert.deepEqual(read(), whole)
+      else assert.throws(read, { code: 'ANSWER_TOO_LARGE' })
+      if (preview !== undefined) withheld++
+    }
+    for (const [name, shape] of Object.entries(SHAPES)) {
+      for (const size of [100, 300, 4096, 4097, 10_000]) {
+        const key = `${name} ${size}`
+        const texts = { base: 'b'.repeat(size), theirs: 't'.repeat(size), mine: 'm'.repeat(size) }
+        const context = await stale(client, key, shape(texts.base), shape(texts.theirs))
+        const [rejected] = await conflictsOf(client.put(key, shape(texts.mine), { context }))
+        const [logged] = (await waitFor(client.conflicts(key))).conflicts
+        for (const conflict of [rejected!, logged!]) {
+          assert.match(describeConflict(conflict) + JSON.stringify(conflict), /ttt|116/)
+          for (const side of ['base', 'theirs', 'mine'] as const) {
+            check(() => conflict[side]!.value, conflict[side]!.preview, shape(texts[side]))
+            for (const field of conflict.fields ?? [])
+              check(() => field[side], field.preview?.[side], texts[side])
+            if (size < 4000) assert.equal(conflict[side]!.preview, undefined)
+          }
+        }
+      }
+    }
+    assert(withheld >= 60, `only ${withheld} values were too large`)
+  })
+
   it('that was truncated can be fetched in full by its timestamp', async () => {
     await start(3)
     const client = await connect('ada')
@@ -147,7 +183,7 @@ describe('a conflict', () => {
     const context = await stale(client, 'doc', long('b'), long('t'))
     const [short] = await conflictsOf(client.put('doc', long('m'), { context }))
     assert.deepEqual(
-      [short!.base, short!.theirs, short!.mine].map((side) => [side!.value, side!.truncated]),
+      [short!.base, short!.theirs, short!.mine].map((side) => [side!.preview, side!.truncated]),
       ['b', 't', 'm'].map((letter) => [letter.repeat(4096), true]),
     )
     const { conflicts } = await waitFor(client.conflicts('doc', { at: short!.mine.timestamp }))

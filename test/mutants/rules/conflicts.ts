@@ -32,6 +32,14 @@ export const CONFLICTS: MutantGroup = {
       caughtBy: { tests: ['test/cluster/conflicts/paired-contexts.test.ts'] },
     },
     {
+      name: 'preview-passes-for-value',
+      rule: 'the value of a side of a conflict is whole, or reading it fails',
+      where: 'src/client/wire/conflicts.ts',
+      find: "return withhold({ ...side, preview: side.value }, 'value')",
+      put: 'return { ...side, preview: side.value }',
+      caughtBy: { tests: ['test/cluster/conflicts/conflicts.test.ts'] },
+    },
+    {
       name: 'duplicate-applied-again',
       rule: 'an edit whose dot the key already has is reported as applied, and has no effect',
       where: 'src/versions/compare.ts',

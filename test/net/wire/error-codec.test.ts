@@ -125,15 +125,16 @@ describe('errors on the wire', () => {
     assert.deepEqual(conflict.newestContext, Buffer.of(7, 8))
   })
 
-  it('truncate large values at 4 KiB, and flag that', () => {
+  it('truncate large values at 4 KiB, and send them as a preview', () => {
     const text = conflictOn({ type: 'string', value: 'x'.repeat(5000) }).mine
-    assert.equal(text?.value?.string?.length, 4096)
+    assert.equal(text?.preview?.string?.length, 4096)
+    assert.equal(text.value, null)
     assert.equal(text.truncated, true)
     const raw = conflictOn({ type: 'bytes', value: Buffer.alloc(9000) }).mine
-    assert.equal(raw?.value?.bytes?.length, 4096)
+    assert.equal(raw?.preview?.bytes?.length, 4096)
     const element = { type: 'string', value: 'y'.repeat(1000) } as const
     const list = conflictOn({ type: 'list', value: Array.from({ length: 9 }, () => element) }).mine
-    assert.equal(list?.value?.list?.elements?.length, 4)
+    assert.equal(list?.preview?.list?.elements?.length, 4)
     assert.equal(list.truncated, true)
     assert.equal(conflictOn({ type: 'string', value: 'x'.repeat(4000) }).mine?.truncated, false)
   })
@@ -165,7 +166,7 @@ describe('errors on the wire', () => {
     assert.equal(reported.length, 1024)
     for (const { mine } of reported) {
       assert.equal(mine?.truncated, true)
-      assert((mine.value?.string?.length ?? 0) >= 300)
+      assert((mine.preview?.string?.length ?? 0) >= 300)
       assert.equal(mine.clock?.counters?.[actors.at(-1)!], 64, 'the newest event is kept')
     }
   })
@@ -174,7 +175,7 @@ describe('errors on the wire', () => {
     const unit = fc.constantFrom('a', 'é', '€', '😀')
     fc.assert(
       fc.property(fc.string({ unit, minLength: 4100, maxLength: 4200 }), (text) => {
-        const cut = conflictOn({ type: 'string', value: text }).mine?.value?.string ?? ''
+        const cut = conflictOn({ type: 'string', value: text }).mine?.preview?.string ?? ''
         assert.ok(text.startsWith(cut))
         assert.ok(Buffer.byteLength(cut) <= 4096 && Buffer.byteLength(cut) > 4092)
       }),

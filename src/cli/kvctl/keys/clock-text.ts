@@ -1,5 +1,6 @@
 /** Formats vector clocks for kvctl: on one line for a version, and side by side for a conflict. */
 import type { ConflictSide, LoggedConflict, VectorClock } from '../../../client/index.ts'
+import { displayedValue } from '../../../client/wire/conflicts.ts'
 import { typedValue } from '../../../client/wire/values.ts'
 import { counted } from '../../../syntax/counted.ts'
 import { isStoreActor } from '../../../versions/actor.ts'
@@ -127,13 +128,13 @@ function cellsOf(
   return [
     ['', ...actors.map(titleOf), ...(isPruned ? ['pruned up to'] : []), 'value'],
     ...rows.map((row) => {
-      const { value, truncated, clockDropped } = row.side
+      const { truncated, clockDropped } = row.side
       const entries = actors.map((actor) => entryOf(row, actor))
       return [
         row.name,
         ...entries.map((entry) => time(entry?.counter) + (entry?.mark ?? '')),
         ...(isPruned ? [time(clockDropped)] : []),
-        describeValue(typedValue(value), VALUE_BYTES_MAX, !truncated),
+        describeValue(typedValue(displayedValue(row.side)), VALUE_BYTES_MAX, !truncated),
       ]
     }),
   ]

@@ -1,6 +1,6 @@
 /** Formats conflicts for kvctl: the explanation from src/versions, with next steps as commands. */
 import { quotedWord, type HintOptions, type Hints } from '../../../base/hints.ts'
-import { describeConflict, type Conflict } from '../../../client/wire/conflicts.ts'
+import { describeConflict, displayedValue, type Conflict } from '../../../client/wire/conflicts.ts'
 import { isDocument } from '../../../client/wire/documents.ts'
 import type { Value } from '../../../client/wire/values.ts'
 import type { ConflictWords } from '../../../versions/conflict-advice.ts'
@@ -25,11 +25,12 @@ export function conflictWords(conflict: Conflict, hints: Hints, at: number): Con
   const key = nameOfKey(conflict.keyBytes)
   const keyspace = keyspaceFlag(conflict.keyspace)
   const context = contextText(newestContext)
-  const type = typeFlag(conflict.mine.value ?? conflict.theirs?.value)
-  const missing: HintOptions = conflict.theirs?.value === undefined ? { 'allow-missing': true } : {}
+  const [mine, theirs] = [conflict.mine, conflict.theirs].map(displayedValue)
+  const type = typeFlag(mine ?? theirs)
+  const missing: HintOptions = theirs === undefined ? { 'allow-missing': true } : {}
   const isContextShown = newestContext.length > 0 && newestContext.length <= CONTEXT_SHOWN_MAX
   const repeat =
-    conflict.mine.value === undefined
+    mine === undefined
       ? `Delete their value with their context:\n      ${hints.command('del', [key], { keyspace, context })}`
       : `Reapply your change to their value and write it with their context:\n      ${hints.command('put', [key, 'VALUE'], { ...type, keyspace, context })}`
   return {

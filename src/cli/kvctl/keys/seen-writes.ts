@@ -7,6 +7,7 @@ import type {
   RingKvClient,
   VectorClock,
 } from '../../../client/index.ts'
+import { withPreview } from '../../../client/wire/conflicts.ts'
 import { typedValue, untypedValue } from '../../../client/wire/values.ts'
 import { SIDE_BOUNDS, truncateValue } from '../../../versions/truncate-explanation.ts'
 import { compareDots } from '../../../versions/vector-clock.ts'
@@ -56,7 +57,7 @@ export async function baseFromHistory(
   const whole = typedValue(found.value)
   const kept = whole === undefined || isWhole ? whole : truncateValue(whole, SIDE_BOUNDS.valueBytes)
   const side = { timestamp, author, value: untypedValue(kept), truncated: kept !== whole }
-  return { ...side, clock: clock.counters, clockDropped: clock.dropped }
+  return withPreview({ ...side, clock: clock.counters, clockDropped: clock.dropped })
 }
 
 /**

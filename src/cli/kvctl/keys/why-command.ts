@@ -14,6 +14,7 @@ import {
   describeTime,
   describeValue,
 } from '../../../versions/describe.ts'
+import { displayedValue } from '../../../client/wire/conflicts.ts'
 import { typedValue } from '../../../client/wire/values.ts'
 import { clockTable } from './clock-text.ts'
 import { explainConflict } from './conflict-text.ts'
@@ -122,8 +123,8 @@ const OUTCOME_TEXT = {
 
 function mergedLines({ base, merged }: LoggedConflict): string[] {
   if (merged === undefined) return []
-  const value = typedValue(merged.value)
-  const from = typedValue(base?.value)
+  const value = typedValue(displayedValue(merged))
+  const from = typedValue(displayedValue(base))
   const isPartial = value?.type === 'json' && (merged.truncated || base?.truncated === true)
   const label = '  result  '
   const margin = ' '.repeat(label.length)
@@ -164,13 +165,15 @@ function conflictData(
 }
 
 function sideData(side: ConflictSide): object {
-  const { timestamp, value, author, truncated, clock, clockDropped } = side
+  const { timestamp, author, truncated, clock, clockDropped } = side
+  const value = displayedValue(side)
   const actors = Object.keys(clock).sort()
   const counters = actors.map((actor) => clock[actor]!)
   return {
     timestamp,
     time: describeTime(timestamp),
-    value: value === undefined ? null : jsonOfValue(value),
+    [side.preview === undefined ? 'value' : 'preview']:
+      value === undefined ? null : jsonOfValue(value),
     deleted: value === undefined,
     author,
     truncated,

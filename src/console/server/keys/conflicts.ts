@@ -7,7 +7,7 @@ import type {
   JsonData,
   LoggedConflict,
 } from '../../../client/index.ts'
-import { explanationOf } from '../../../client/wire/conflicts.ts'
+import { displayedValue, explanationOf } from '../../../client/wire/conflicts.ts'
 import { stringifyExactly } from '../../../client/wire/documents.ts'
 import { bytesOfName } from '../../../syntax/key-names.ts'
 import { summarizeConflict } from '../../../versions/describe-conflict.ts'
@@ -59,8 +59,10 @@ export async function readConflict(
   const { base, theirs, mine, merged, policy, fields = [], fieldCount = 0 } = conflict
   const words = source.conflictWords(conflict, at)
   const { headline, reason, advice } = summarizeConflict(explanationOf(conflict), words)
-  const text = (side: ConflictSide | undefined): string =>
-    side?.value === undefined ? '' : textOf(side.value)
+  const text = (side: ConflictSide | undefined): string => {
+    const value = displayedValue(side)
+    return value === undefined ? '' : textOf(value)
+  }
   return {
     at,
     policy,
@@ -76,11 +78,13 @@ export async function readConflict(
     diff: diffSides(text(base), text(theirs), text(mine)),
     fields: fields.map(fieldOf),
     moreFields: fieldCount - fields.length,
-    merged: merged ? shownValue(merged.value, MERGED_LENGTH) : null,
+    merged: merged ? shownValue(displayedValue(merged), MERGED_LENGTH) : null,
   }
 }
 
-function fieldOf({ path, base, theirs, mine, truncated }: ConflictField): api.ConflictField {
+function fieldOf(field: ConflictField): api.ConflictField {
+  const { path, truncated } = field
+  const { base, theirs, mine } = field.preview ?? field
   const text = (data: JsonData | undefined): string | null =>
     data === undefined ? null : printableJson(stringifyExactly(data))
   return {
@@ -96,11 +100,12 @@ function outcomeOf({ outcome }: LoggedConflict): api.Outcome {
   return outcome === undefined ? 'rejected' : OUTCOMES[outcome]
 }
 
-function sideOf({ timestamp, author, value, truncated, clock }: ConflictSide): api.ConflictSide {
+function sideOf(side: ConflictSide): api.ConflictSide {
+  const { timestamp, author, truncated, clock } = side
   return {
     timestamp,
     author: shortened(author),
-    type: typeOf(value),
+    type: typeOf(displayedValue(side)),
     isTruncated: truncated,
     clock: clockEntries(Object.entries(clock)),
   }

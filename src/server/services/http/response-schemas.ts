@@ -103,16 +103,22 @@ export const history = z.object({
   complete: z.boolean().describe('Whether no older version is retained.'),
 })
 
-export const side = z.object({
-  timestamp,
-  value: value.optional(),
-  author: z.string().optional(),
-  clock,
-  clockDropped,
-  truncated: z.boolean(),
-})
+export const side = z
+  .object({
+    timestamp,
+    value: value.optional(),
+    preview: value.optional(),
+    author: z.string().optional(),
+    clock,
+    clockDropped,
+    truncated: z.boolean(),
+  })
+  .describe(
+    'A truncated side has a `preview` of up to 4 KiB in place of `value`. A deletion has neither.',
+  )
 
 const field = rawJson('The JSON of the field, if it is present.').optional()
+export const fieldValues = z.object({ base: field, theirs: field, mine: field })
 
 export const conflict = z.object({
   keyspace: z.string(),
@@ -128,10 +134,11 @@ export const conflict = z.object({
     .array(
       z.object({
         path: z.string(),
-        base: field,
-        theirs: field,
-        mine: field,
+        ...fieldValues.shape,
         truncated: z.boolean(),
+        preview: fieldValues
+          .describe('In place of the three values if truncated: up to 256 bytes of each.')
+          .optional(),
       }),
     )
     .optional(),

@@ -68,7 +68,6 @@ export function transactedOf(
 
 export function conflictOf(conflict: wire.Conflict.$Properties): Conflict {
   const { overlap, fields } = conflict
-  const raw = (text: string | null | undefined) => (text ? new RawJson(text) : undefined)
   return {
     keyspace: conflict.keyspace ?? '',
     key: jsonOfKey(conflict.key),
@@ -79,12 +78,11 @@ export function conflictOf(conflict: wire.Conflict.$Properties): Conflict {
     theirs: sideOf(conflict.theirs),
     mine: sideOf(conflict.mine),
     overlap: overlap ? { start: overlap.start ?? 0, end: overlap.end ?? 0 } : undefined,
-    fields: fields?.map(({ path, base, theirs, mine, truncated }) => ({
-      path: path ?? '',
-      base: raw(base),
-      theirs: raw(theirs),
-      mine: raw(mine),
-      truncated: truncated === true,
+    fields: fields?.map((field) => ({
+      path: field.path ?? '',
+      ...fieldValuesOf(field),
+      truncated: field.truncated === true,
+      preview: field.preview ? fieldValuesOf(field.preview) : undefined,
     })),
     fieldCount: conflict.fieldCount ?? undefined,
     recreatedAt: conflict.recreatedAt || undefined,
@@ -108,11 +106,21 @@ export function conflictLogOf({
   }
 }
 
+function fieldValuesOf({
+  base,
+  theirs,
+  mine,
+}: wire.FieldPreview.$Properties): z.infer<typeof schemas.fieldValues> {
+  const raw = (text: string | null | undefined) => (text ? new RawJson(text) : undefined)
+  return { base: raw(base), theirs: raw(theirs), mine: raw(mine) }
+}
+
 function sideOf(side: wire.ConflictSide.$Properties | null | undefined): Conflict['base'] {
   if (!side) return undefined
   return {
     timestamp: side.timestamp ?? 0,
     value: jsonOfValue(side.value),
+    preview: jsonOfValue(side.preview),
     author: side.author || undefined,
     ...clockOf(side.clock ?? {}),
     truncated: side.truncated === true,

@@ -281,6 +281,19 @@ describe('the routes of the HTTP API', () => {
     assert.deepEqual((await api.ok('GET /keys/note')).json, { body: 'We', title: 'Minutes' })
   })
 
+  it('name a value that was cut "preview" in a conflict', async () => {
+    const note = (letter: string) => ({ text: letter.repeat(5000) })
+    const { context } = (await api.ok('PUT /keys/long', note('b'))).json
+    await api.ok('PUT /keys/long', note('t'))
+    const refused = await api.send('POST /merge/long', { context, value: note('m') })
+    for (const { json } of [refused, await api.ok('GET /conflicts/long')]) {
+      const [{ theirs, fields }] = json.conflicts
+      assert.deepEqual([theirs.value, fields[0].theirs], [undefined, undefined])
+      for (const cut of [theirs.preview.json.text, fields[0].preview.theirs])
+        assert.match(cut, /^ttt/)
+    }
+  })
+
   it('patch a document, or leave it unchanged', async () => {
     const patch = (steps: object[]) =>
       api.send('PATCH /keys/doc', steps, typed('application/json-patch+json'))
