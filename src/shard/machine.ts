@@ -331,6 +331,11 @@ export class ShardMachine {
     for (const [keyspace, usage] of this.state.usage) yield [keyspace, usage.nextPoint]
   }
 
+  /** For each keyspace in the conflict log, the lowest GC point that drops a record. */
+  get conflictsDue(): ReadonlyMap<KeyspaceId, number> {
+    return this.state.conflicts.dues
+  }
+
   /** Approximate number of version rows that the next `stage` will write. */
   get pendingRows(): number {
     return this.state.heads.pendingRows
@@ -349,13 +354,13 @@ export class ShardMachine {
 
   /**
    * Whether there is state that expires with time alone: superseded versions, their usage counts,
-   * or outcomes.
+   * outcomes, or records of conflicts.
    */
   get hasExpiringState(): boolean {
     const { garbage, inherits } = this.state
     if (!garbage.isEmpty || inherits.length > 0 || this.outcomesUntil > 0) return true
     for (const [, point] of this.countsDue()) if (point < Infinity) return true
-    return false
+    return this.state.conflicts.size > 0
   }
 
   /** Parent shards from whose garbage lists this replica has yet to copy its own part. */
@@ -746,8 +751,8 @@ export class ShardMachine {
   }
 
   /** Plans a read of a key's recent conflicts. */
-  planConflicts(read: ConflictsRead, rules: KeyspaceRules): ConflictsPlan {
-    return planConflicts(this.readable(), read, rules)
+  planConflicts(read: ConflictsRead, rules: KeyspaceRules, now: Timestamp): ConflictsPlan {
+    return planConflicts(this.readable(), read, rules, now)
   }
 
   /**

@@ -528,6 +528,7 @@ const anExplanation: fc.Arbitrary<ConflictExplanation> = fc
   })
   .map(({ detail, ...rest }) => (detail === undefined ? rest : { ...rest, detail }))
   .chain((explanation) => fc.constantFrom(explanation, { ...explanation, recreatedAt: 2 ** 50 }))
+  .chain((explanation) => fc.constantFrom(explanation, { ...explanation, baseEndedAt: 2 ** 49 }))
 
 const aMetConflict: fc.Arbitrary<DetectedConflict> = plain({
   ...keyed,

@@ -196,8 +196,9 @@ export async function leftInEngine(
     if (needed.has(headKey(segment, keyspace, token, key).toString('latin1'))) need(row.key)
   }
   if (!isSwept) for (const { key } of ofTable(INDEX_TABLES.fieldIndex)) need(key)
-  // The conflict log has a fixed size.
-  for (const { key } of ofTable(TABLE.conflicts)) if (ownerOf(key)) need(key)
+  // Below cluster version 15, only the size of the conflict log is limited.
+  if (node.cluster.view.clusterVersion.number < 15)
+    for (const { key } of ofTable(TABLE.conflicts)) if (ownerOf(key)) need(key)
   for (const { key } of ofTable(TABLE.meta)) {
     const shard = key[1] === META.replica ? key.readUInt32BE(2) : 0
     if (key[1] !== META.snapshot && (shard === 0 || node.store.replica(shard))) need(key)

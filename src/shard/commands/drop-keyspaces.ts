@@ -20,7 +20,7 @@ export const dropKeyspaces: CommandDefinition<CommandOf<'drop-keyspaces'>> = {
     to: readKeyspace(reader),
   }),
   visit: () => undefined,
-  apply({ state }, command) {
+  apply({ state, evaluation }, command) {
     const isDropped = ({ keyspace }: { keyspace: KeyspaceId }) => inKeyspaceRange(command, keyspace)
     for (const { reads, ranges, intents } of state.prepared.all()) {
       // This transaction may already have been reported as committed, so let it finish first.
@@ -28,6 +28,10 @@ export const dropKeyspaces: CommandDefinition<CommandOf<'drop-keyspaces'>> = {
       if (reads.some(isDropped) || ranges.some(isDropped) || intents.some(isDropped)) return DONE
     }
     state.dropKeyspaces(command)
+    if (evaluation.collectsConflicts) {
+      for (const keyspace of state.conflicts.dues.keys())
+        if (inKeyspaceRange(command, keyspace)) state.conflicts.collect(keyspace, Infinity)
+    }
     return DONE
   },
 }

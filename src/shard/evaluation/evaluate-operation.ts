@@ -13,6 +13,7 @@ import { lesserExpiry } from '../../txn/participant.ts'
 import { CONTEXT_OF_NOTHING, decodeContext, encodeContext } from '../../versions/context.ts'
 import { dotsPrunedSince } from '../../versions/pruned-dots.ts'
 import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
+import { evaluateWithBase } from '../../versions/base-end.ts'
 import { blindVersion, evaluateWrite } from '../../versions/evaluate.ts'
 import type { EncodedEdit } from '../../versions/encoded-edit.ts'
 import type { EvaluationRules } from '../../versions/evaluation-rules.ts'
@@ -207,7 +208,7 @@ export function evaluateCompared(
     const baseSupersededAt =
       base === 'gone' ? undefined : context.supersededAt(entry, base.timestamp)
     const headFollowsBase = tentative === undefined && baseSupersededAt === current!.timestamp
-    result = evaluateWrite({ ...input, base, headFollowsBase, baseSupersededAt })
+    result = evaluateWithBase({ ...input, base, headFollowsBase, baseSupersededAt })
   }
   switch (result.kind) {
     case 'write': {

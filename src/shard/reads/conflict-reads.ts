@@ -7,7 +7,7 @@ import { tokenOf } from '../../model/token.ts'
 import type { Row } from '../../storage/engine.ts'
 import { truncateExplanation, sideBoundsOf } from '../../versions/truncate-explanation.ts'
 import type { KeyspaceRules } from '../messages/command.ts'
-import { decodeConflict, type ConflictRecord } from '../rows/conflict-codec.ts'
+import { decodeConflict, retainedFrom, type ConflictRecord } from '../rows/conflict-codec.ts'
 import { rangeContains } from '../descriptor.ts'
 import { decodeConflictKey, type KeyBounds } from '../rows/keys.ts'
 import type { ReadElsewhere, ReadLocked } from './reads.ts'
@@ -20,7 +20,7 @@ export type ConflictsRead = Extract<Read, { kind: 'conflicts' }>
 export interface FoundConflicts {
   /** Newest first. */
   readonly records: readonly ConflictRecord[]
-  /** Timestamp of the oldest conflict, of any key, that the shard still retains; 0 = none. */
+  /** Timestamp of the shard's oldest conflict, of any key, within this retention; 0 = none. */
   readonly since: Timestamp
 }
 
@@ -41,11 +41,14 @@ export type ConflictsPlan =
  * Plans the read. An exclusive lock on the key blocks it, because the holder may already be
  * committed and have a conflict to log. If `read.at` is set, the result is that one record, as
  * stored. Otherwise it is a list of records, truncated to fit in one response.
+ *
+ * The GC point lags behind the retention, and a backup can hold it, so the read goes by `now`.
  */
 export function planConflicts(
   state: ShardState,
   read: ConflictsRead,
   rules: KeyspaceRules,
+  now: Timestamp,
 ): ConflictsPlan {
   const { keyspace, key, at, limit } = read
   const block = state.prepared.locks.readBlocker(keyspace, key, Infinity)
@@ -55,7 +58,10 @@ export function planConflicts(
   const log = state.conflicts
   const unwritten = log.unwritten()
   const found = (stored: readonly Row[]): FoundConflicts => {
-    const rows = log.allRows(stored, unwritten)
+    const horizon = now - rules.retentionMicros
+    const rows = log
+      .allRows(stored, unwritten)
+      .filter((row) => retainedFrom(row.key, row.value) > horizon)
     const own = rows.filter((row) => {
       const place = decodeConflictKey(row.key)
       return place.keyspace === keyspace && place.key === key && (at === 0 || place.at === at)

@@ -71,7 +71,8 @@ const HAS_CAUSE = 4
 const HAS_OVERLAP = 8
 const HAS_FIELDS = 16
 const HAS_RECREATION = 32
-const FLAGS_ALL = 63
+const HAS_BASE_END = 64
+const FLAGS_ALL = 127
 
 /**
  * Clocks are written with every actor's full name, because an explanation can outlive its
@@ -112,6 +113,18 @@ export function decodeConflict(key: Buffer, value: Buffer): ConflictRecord {
   const body = readBody(reader)
   reader.expectEnd()
   return { ...decodeConflictKey(key), id, ...body }
+}
+
+/**
+ * The time from which the retention of a conflict log row counts. It decodes none of the sides.
+ * @throws MalformedBytes if the bytes are not a conflict log row
+ */
+export function retainedFrom(key: Buffer, value: Buffer): number {
+  const reader = new ByteReader(value)
+  readOperationId(reader)
+  // The outcome, policy, relation and reason have one byte each.
+  reader.u32be()
+  return (reader.u8() & HAS_BASE_END) === 0 ? decodeConflictKey(key).at : reader.varint()
 }
 
 export function writeDetectedConflict(writer: ByteWriter, conflict: DetectedConflict): void {
@@ -161,7 +174,7 @@ function readBody(reader: ByteReader): ConflictBody {
 }
 
 function writeExplanation(writer: ByteWriter, explanation: ConflictExplanation): void {
-  const { base, theirs, detail, recreatedAt } = explanation
+  const { base, theirs, detail, recreatedAt, baseEndedAt } = explanation
   writer.u8(RELATIONS.indexOf(explanation.relation)).u8(REASONS.indexOf(explanation.reason))
   writer.u8(
     (base === undefined ? 0 : HAS_BASE) |
@@ -169,8 +182,10 @@ function writeExplanation(writer: ByteWriter, explanation: ConflictExplanation):
       (detail?.kind === 'unknown' ? HAS_CAUSE : 0) |
       (detail?.kind === 'overlap' ? HAS_OVERLAP : 0) |
       (detail?.kind === 'fields' ? HAS_FIELDS : 0) |
-      (recreatedAt === undefined ? 0 : HAS_RECREATION),
+      (recreatedAt === undefined ? 0 : HAS_RECREATION) |
+      (baseEndedAt === undefined ? 0 : HAS_BASE_END),
   )
+  if (baseEndedAt !== undefined) writer.varint(baseEndedAt)
   if (base !== undefined) writeSide(writer, base)
   if (theirs !== undefined) writeSide(writer, theirs)
   writeSide(writer, explanation.mine)
@@ -186,12 +201,13 @@ function readExplanation(reader: ByteReader): ConflictExplanation {
   const reason = readMember(reader, REASONS, 'reason')
   const flags = reader.u8()
   if (flags > FLAGS_ALL) throw new MalformedBytes(`invalid explanation flags ${flags}`)
+  const baseEnd = (flags & HAS_BASE_END) === 0 ? undefined : { baseEndedAt: reader.varint() }
   const base = (flags & HAS_BASE) === 0 ? undefined : readSide(reader)
   const theirs = (flags & HAS_THEIRS) === 0 ? undefined : readSide(reader)
   const mine = readSide(reader)
   const recreation = (flags & HAS_RECREATION) === 0 ? undefined : { recreatedAt: reader.varint() }
   const detail = readDetail(reader, flags)
-  const explanation = { relation, reason, base, theirs, mine, ...recreation }
+  const explanation = { relation, reason, base, theirs, mine, ...recreation, ...baseEnd }
   return detail === undefined ? explanation : { ...explanation, detail }
 }
 

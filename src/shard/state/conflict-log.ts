@@ -5,10 +5,13 @@
  * because apply must not read node configuration. Memory holds only the keys and sizes of the rows,
  * plus the rows that the engine may not have written yet.
  *
+ * A record repeats values of its key, so it is part of the key's history: it is dropped once the
+ * keyspace's GC point has passed it, or with the keyspace.
+ *
  * Conflicts that a cross-shard transaction resolves are logged at commit, not at prepare. Otherwise
  * the log would show merges that never took effect.
  */
-import type { Segment, ShardId } from '../../base/ids.ts'
+import type { KeyspaceId, Segment, ShardId } from '../../base/ids.ts'
 import type { Row } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import {
@@ -19,14 +22,19 @@ import {
   type ConflictPosition,
   type KeyBounds,
 } from '../rows/keys.ts'
-import { encodeConflict, type ConflictRecord } from '../rows/conflict-codec.ts'
+import { encodeConflict, retainedFrom, type ConflictRecord } from '../rows/conflict-codec.ts'
 
 const LOG_BYTES_MAX = 256 * 1024
 
 interface Place {
   readonly key: Buffer
   readonly bytes: number
+  readonly keyspace: KeyspaceId
+  /** The GC point at which the row is dropped. */
+  readonly due: number
 }
+
+const NO_DUES: ReadonlyMap<KeyspaceId, number> = new Map()
 
 export class ConflictLog {
   private readonly segment: Segment
@@ -40,6 +48,8 @@ export class ConflictLog {
   /** Rows in write batches that the engine has not confirmed, by batch number. */
   private staged: { readonly sequence: number; readonly rows: readonly Row[] }[] = []
   private dropped: Buffer[] = []
+  /** The result of `dues`; undefined if the rows have changed since. */
+  private knownDues: ReadonlyMap<KeyspaceId, number> | undefined = NO_DUES
 
   constructor(segment: Segment, shard: ShardId) {
     this.segment = segment
@@ -56,6 +66,15 @@ export class ConflictLog {
     return shardTableBounds('conflicts', this.segment, this.shard)
   }
 
+  /** For each keyspace with records, the lowest GC point that drops one. */
+  get dues(): ReadonlyMap<KeyspaceId, number> {
+    if (this.knownDues !== undefined) return this.knownDues
+    const dues = new Map<KeyspaceId, number>()
+    for (const { keyspace, due } of this.places.slice(this.first))
+      dues.set(keyspace, Math.min(due, dues.get(keyspace) ?? Infinity))
+    return (this.knownDues = dues)
+  }
+
   /** The keys and times of the last `count` records, newest first. */
   latest(count: number): ConflictPosition[] {
     const places = this.places.slice(Math.max(this.first, this.places.length - count))
@@ -67,20 +86,40 @@ export class ConflictLog {
     const value = encodeConflict(record)
     const key = conflictKey(this.segment, this.shard, record.at, record.keyspace, record.key)
     this.added.push({ key, value })
-    this.keep({ key, bytes: key.length + value.length })
+    this.keep({ key, value })
     while (this.bytes > LOG_BYTES_MAX && this.places.length - this.first > 1) this.dropOldest()
   }
 
-  private keep(place: Place): void {
-    this.places.push(place)
-    this.bytes += place.bytes
+  /** Drops the records of a keyspace that the GC point `point` has reached. */
+  collect(keyspace: KeyspaceId, point: number): void {
+    const first = this.dues.get(keyspace)
+    if (first === undefined || first > point) return
+    const kept: Place[] = []
+    for (const place of this.places.slice(this.first)) {
+      if (place.keyspace === keyspace && place.due <= point) this.drop(place)
+      else kept.push(place)
+    }
+    this.places = kept
+    this.first = 0
+  }
+
+  private keep({ key, value }: Row): void {
+    const bytes = key.length + value.length
+    const { keyspace } = decodeConflictKey(key)
+    this.places.push({ key, bytes, keyspace, due: retainedFrom(key, value) })
+    this.bytes += bytes
+    this.knownDues = undefined
+  }
+
+  private drop({ key, bytes }: Place): void {
+    this.bytes -= bytes
+    this.dropped.push(key)
+    this.knownDues = undefined
   }
 
   private dropOldest(): void {
-    const place = this.places[this.first]!
+    this.drop(this.places[this.first]!)
     this.first += 1
-    this.bytes -= place.bytes
-    this.dropped.push(place.key)
     if (this.first > 256 && this.first * 2 > this.places.length) {
       this.places = this.places.slice(this.first)
       this.first = 0
@@ -107,15 +146,15 @@ export class ConflictLog {
   copyFor(shard: ShardId, rows: readonly Row[]): ConflictLog {
     const copy = new ConflictLog(this.segment, shard)
     for (const { key, value } of rows) {
-      const ownKey = underShard(key, shard)
-      copy.added.push({ key: ownKey, value })
-      copy.keep({ key: ownKey, bytes: key.length + value.length })
+      const row = { key: underShard(key, shard), value }
+      copy.added.push(row)
+      copy.keep(row)
     }
     return copy
   }
 
   load(rows: readonly Row[]): void {
-    for (const { key, value } of rows) this.keep({ key, bytes: key.length + value.length })
+    for (const row of rows) this.keep(row)
   }
 
   /** Rows that the engine may not have, oldest first. */
@@ -128,12 +167,9 @@ export class ConflictLog {
    * from the engine at any later time. Rows that the log has dropped since then are omitted.
    */
   allRows(stored: readonly Row[], unwritten: readonly Row[]): Row[] {
-    const oldest = this.places[this.first]?.key
-    if (oldest === undefined) return []
-    const rows = new Map<string, Row>()
-    for (const row of [...stored, ...unwritten]) {
-      if (row.key.compare(oldest) >= 0) rows.set(row.key.toString('latin1'), row)
-    }
-    return [...rows.values()].sort((a, b) => a.key.compare(b.key))
+    const rows = new Map([...stored, ...unwritten].map((row) => [row.key.toString('latin1'), row]))
+    return this.places
+      .slice(this.first)
+      .flatMap(({ key }) => rows.get(key.toString('latin1')) ?? [])
   }
 }

@@ -3,6 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const COMPARISON = 'test/shard/comparison.test.ts'
 const LOG = 'test/shard/state/conflict-log.test.ts'
+const RETENTION = 'test/cluster/conflicts/conflict-retention.test.ts'
 const LATE = 'test/cluster/conflicts/offline-late-commits.test.ts'
 const TTL = 'test/cluster/data-model/ttl.test.ts'
 const DELETIONS = 'test/cluster/conflicts/unseen-deletions.test.ts'
@@ -38,6 +39,22 @@ export const CONFLICTS: MutantGroup = {
       find: "return withhold({ ...side, preview: side.value }, 'value')",
       put: 'return { ...side, preview: side.value }',
       caughtBy: { tests: ['test/cluster/conflicts/conflicts.test.ts'] },
+    },
+    {
+      name: 'conflict-outlives-retention',
+      rule: 'the conflict log drops the records that the GC point has passed',
+      where: 'src/shard/state/conflict-log.ts',
+      find: 'place.keyspace === keyspace && place.due <= point',
+      put: 'place.keyspace === keyspace && point === Infinity',
+      caughtBy: { tests: [RETENTION] },
+    },
+    {
+      name: 'conflict-renews-deleted-value',
+      rule: 'the retention of a record counts from the deletion or expiry of its base',
+      where: 'src/versions/base-end.ts',
+      find: 'return baseEndedAt < now ?',
+      put: 'return baseEndedAt > now ?',
+      caughtBy: { tests: [RETENTION] },
     },
     {
       name: 'duplicate-applied-again',

@@ -31,7 +31,7 @@ function conflictsOf(
   { limit = 100, at = 0 } = {},
 ): FoundConflicts {
   const read = { kind: 'conflicts', keyspace: KEYSPACE, key: keyOfText(name), limit } as const
-  const plan = machine.planConflicts({ ...read, at: timestamp(at) }, RULES)
+  const plan = machine.planConflicts({ ...read, at: timestamp(at) }, RULES, machine.lastTimestamp)
   assert(plan.kind === 'plan', plan.kind)
   return plan.found(engine.read(plan.bounds))
 }
@@ -219,7 +219,7 @@ describe('the conflict log', () => {
     shard.one(prepare(operationId(1), [remove('a')]))
     const key = keyOfText('a')
     const read = { kind: 'conflicts', keyspace: KEYSPACE, key, limit: 1, at: timestamp(0) } as const
-    assert.equal(shard.machine.planConflicts(read, RULES).kind, 'locked')
+    assert.equal(shard.machine.planConflicts(read, RULES, shard.now).kind, 'locked')
   })
 })
 

@@ -8,6 +8,7 @@
  * later. A keyspace that a backup still has to read is kept until the backup's protected timestamp
  * has passed the drop or has lapsed.
  */
+import { hasFeature } from '../../../base/features.ts'
 import { keyspaceId, type KeyspaceId } from '../../../base/ids.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import { protects } from '../../../placement/state/protected-timestamps.ts'
@@ -49,7 +50,8 @@ export class KeyspacePurge {
     for (const keyspace of machine.keyspaces()) {
       if (this.isPurgeable(keyspace)) return keyspace
     }
-    return undefined
+    if (!hasFeature(this.view, 'pairedContexts')) return undefined
+    return [...machine.conflictsDue.keys()].find((keyspace) => this.isPurgeable(keyspace))
   }
 
   private isPurgeable(keyspace: KeyspaceId): boolean {

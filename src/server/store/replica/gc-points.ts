@@ -27,6 +27,7 @@ import { internalCall } from '../../common/calls/calls.ts'
 import type { KvReplica } from './kv-replica.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
+import { rulesOf } from '../../../versions/evaluation-rules.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 
 /**
@@ -101,6 +102,9 @@ export class GcPoints {
     if (!serving) return
     // Counts are kept per time span, and the last span may end after the last garbage.
     for (const [keyspace, due] of machine.countsDue()) this.collect(replica, keyspace, due, now)
+    if (rulesOf(this.options.settings().evaluationVersion).collectsConflicts) {
+      for (const [keyspace, due] of machine.conflictsDue) this.collect(replica, keyspace, due, now)
+    }
     const { outcomesUntil, lastTimestamp } = machine
     const removableAt = outcomesUntil + OUTCOME_GRACE_MICROS
     const clockNow = this.options.clock.peek()

@@ -22,6 +22,7 @@ describe('the MVCC garbage collection worker', () => {
     const worker = new GcWorker({
       clock: { peek: () => 0 } as never,
       monotonic: { wallMicros: () => 0, monotonicMs: () => 0 },
+      settings: () => ({ evaluationVersion: 1 }) as never,
       scheduler: { endOfTurn: (run) => turns.push(run) },
       replicaOf: (shard) => replicas[shard],
       fatal: assert.ifError,

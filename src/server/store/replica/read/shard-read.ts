@@ -447,7 +447,7 @@ export class ShardRead {
     const { machine, environment } = this.host.replica
     const rules = this.rulesOf(read)
     if (rules === undefined) return
-    const plan = machine.planConflicts(read, rules)
+    const plan = machine.planConflicts(read, rules, environment.clock.peek())
     if (plan.kind !== 'plan') {
       this.handleNoResult(plan)
       return

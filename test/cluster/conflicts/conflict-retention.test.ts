@@ -1,0 +1,114 @@
+/** The conflict log keeps no value for longer than the history of its key does. */
+import assert from 'node:assert/strict'
+import { RELEASE } from '../../../src/base/release.ts'
+import type { Client } from '../../../src/client/api/client.ts'
+import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
+import { releaseAt } from '../rig/releases.ts'
+import { RigCluster } from '../rig/rig-cluster.ts'
+import { RigSdk } from '../rig/rig-sdk.ts'
+
+const RETENTION_MS = 30_000
+/** The GC point lags by a safety margin and one step. */
+const COLLECTED_MS = 15_000
+const SECRET = 'XX00-1234-5678'
+
+describe('a record in the conflict log', () => {
+  let cluster: RigCluster
+  let sdk: RigSdk
+  let kv: Client
+
+  const run = <Value>(promise: Promise<Value>) => cluster.waitFor(promise)
+  const logged = async (key: string, keyspace = 'default') =>
+    (await run(kv.conflicts(key, { keyspace }))).conflicts.length
+
+  async function administer(command: object): Promise<void> {
+    const reply = cluster.node(1).node.membership.placement.propose(command as PlacementCommand)
+    assert.notEqual((await run(reply)).kind, 'error')
+  }
+
+  async function start(release = RELEASE): Promise<void> {
+    cluster = await RigCluster.started({ nodes: 3, seed: 54, release })
+    await administer({ kind: 'set-settings', changes: { transactionLifetimeMs: 1_000 } })
+    await administer({ kind: 'alter-keyspace', name: 'default', id: 0, retentionMs: RETENTION_MS })
+    sdk = new RigSdk(cluster)
+    kv = await sdk.connect('ada')
+  }
+  afterEach(() => cluster.assertHealthy())
+
+  /** The number of nodes that have `text` in any row of their engine. */
+  async function nodesWith(text: string): Promise<number> {
+    let count = 0
+    for (const { node, directory } of cluster.running) {
+      await run(node.driver.pump.caughtUp())
+      const rows = await run(directory.engine.iterate({ gte: Buffer.of(0), lt: Buffer.of(0xff) }))
+      if (rows.some(({ value }) => value.includes(text))) count++
+    }
+    return count
+  }
+
+  /** Logs a rejected value, and writes no version that would become garbage. */
+  const reject = (key: string, value: string, keyspace = 'default') =>
+    sdk.conflictsOf(kv.put(key, value, { keyspace, context: Buffer.from('damaged') }))
+
+  it('ends one retention after its value was deleted or has expired, in reads and on disk', async () => {
+    await start()
+    const late: (() => Promise<unknown>)[] = []
+    const keys = ['deleted', 'expired', 'recreated']
+    for (const key of keys) {
+      const ttl = key === 'expired' ? { ttlMs: 500 } : {}
+      const options = { ...ttl, context: (await run(kv.put(key, { SECRET }, ttl))).context! }
+      for (const name of ['a', 'b']) await run(kv.put(key, { SECRET, [name]: 'x' }, options))
+      if (key !== 'expired') await run(kv.delete(key))
+      if (key === 'recreated') await run(kv.put(key, { other: 'customer' }))
+      late.push(() => sdk.conflictsOf(kv.put(key, { SECRET, c: 'x' }, options)))
+    }
+    await cluster.time.pass(RETENTION_MS - 3000)
+    for (const write of late) await write()
+    await reject('recent', 'a recent value')
+    for (const key of keys) assert.equal(await logged(key), 2, key)
+    assert.equal(await nodesWith(SECRET), 3)
+
+    await cluster.time.pass(4000)
+    for (const key of keys) assert.equal(await logged(key), 0, key)
+    await cluster.time.pass(COLLECTED_MS)
+    assert.equal(await nodesWith(SECRET), 0)
+    assert.equal(await logged('recent'), 1)
+    for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
+  })
+
+  it('lasts for the retention of its own keyspace, and ends when that is dropped', async () => {
+    await start()
+    await administer({
+      kind: 'create-keyspace',
+      at: cluster.node(1).node.clock.peek(),
+      name: 'long',
+      partition: { kind: 'key' },
+      policy: 'auto',
+      retentionMs: 3_600_000,
+      quotaBytes: 0,
+    })
+    await reject('key', 'kept for long', 'long')
+    await reject('key', SECRET)
+    await cluster.time.pass(RETENTION_MS + COLLECTED_MS)
+    assert.deepEqual([await logged('key'), await nodesWith(SECRET)], [0, 0])
+    assert.deepEqual([await logged('key', 'long'), await nodesWith('kept for long')], [1, 3])
+    await administer({
+      kind: 'drop-keyspace',
+      at: cluster.node(1).node.clock.peek(),
+      name: 'long',
+      id: 0,
+    })
+    await cluster.time.pass(5000)
+    assert.equal(await nodesWith('kept for long'), 0)
+  })
+
+  it('from cluster version 14 is hidden at once, and deleted after the upgrade', async () => {
+    await start(releaseAt(14))
+    await reject('old', SECRET)
+    await cluster.time.pass(RETENTION_MS + COLLECTED_MS)
+    assert.deepEqual([await logged('old'), await nodesWith(SECRET)], [0, 3])
+    for (const id of [1, 2, 3]) await cluster.install(id, RELEASE)
+    await cluster.time.pass(2 * COLLECTED_MS)
+    assert.equal(await nodesWith(SECRET), 0)
+  })
+})
