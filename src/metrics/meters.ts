@@ -22,6 +22,7 @@ const REJECTION_REASONS = [
   'UNKNOWN_CONTEXT',
   'POLICY_ABORT',
   'WORK_BOUND',
+  'TEST_FAILED',
 ] as const
 const SHARD_COUNTS = ['1', '2', '3-4', '5-8', '9+'] as const
 const STATUS_CLASSES = ['2xx', '3xx', '4xx', '5xx'] as const

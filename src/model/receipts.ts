@@ -15,11 +15,25 @@ export const WRITER_BYTES = 16
 /** For how long a receipt is kept, in microseconds: 90 days. Changing it changes the evaluation. */
 export const RECEIPT_LIFETIME_MICROS = 90 * 24 * 3600 * 1e6
 
-const FIRST_COMPANION = 2 ** 31
+export const FIRST_COMPANION = 2 ** 31
 
 /** The keyspace that holds the receipts of this one. */
 export function companionOf(keyspace: KeyspaceId): KeyspaceId {
   return keyspaceId(keyspace + FIRST_COMPANION)
+}
+
+export function isCompanion(keyspace: KeyspaceId): boolean {
+  return keyspace >= FIRST_COMPANION
+}
+
+/** The keyspace whose receipts a companion holds. Any other keyspace is its own owner. */
+export function ownerOf(keyspace: KeyspaceId): KeyspaceId {
+  return keyspace >= FIRST_COMPANION ? keyspaceId(keyspace - FIRST_COMPANION) : keyspace
+}
+
+/** The length limit of a row's key in this keyspace, given that of a user's key. */
+export function keyBytesIn(keyspace: KeyspaceId, keyBytes: number): number {
+  return keyspace >= FIRST_COMPANION ? keyBytes + WRITER_BYTES : keyBytes
 }
 
 /** @param writer its bytes as Latin-1 */

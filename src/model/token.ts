@@ -12,10 +12,11 @@
  * The hash is computed in place and in JavaScript, because the client must run without native code.
  */
 import { token, type Key, type KeyspaceId, type Token } from '../base/ids.ts'
+import { FIRST_COMPANION, ownerOf, WRITER_BYTES } from './receipts.ts'
 
 /**
- * Selects the part of a key that determines its partition, for keys without a `{…}` hash tag. It is
- * fixed when the keyspace is created.
+ * Selects the part of a key that determines its partition, for keys without a `{…}` hash tag. It
+ * is fixed when the keyspace is created.
  *
  * - `key`: the whole key.
  * - `first`: the first `parts` (≥ 1) components when the key is split at `separator` (non-empty
@@ -38,9 +39,11 @@ export function partitionOf(key: Key, rule: PartitionRule): Key {
 
 /**
  * The token of `key`: `xxh32(partitionOf(key, rule), seed = keyspace)`. Allocates nothing for
- * typical keys.
+ * typical keys. A receipt has the token of its key.
  */
 export function tokenOf(keyspace: KeyspaceId, key: Key, rule: PartitionRule): Token {
+  if (keyspace >= FIRST_COMPANION)
+    return tokenOf(ownerOf(keyspace), key.slice(WRITER_BYTES) as Key, rule)
   if (rule.kind === 'all') return token(xxh32('', 0, 0, keyspace))
   const open = key.indexOf('{')
   const close = tagEnd(key, open)

@@ -29,6 +29,7 @@ import {
   type ShardId,
   type Timestamp,
 } from '../base/ids.ts'
+import { isCompanion, ownerOf } from '../model/receipts.ts'
 import type { ConfState } from '../raft/messages.ts'
 import type { Row } from '../storage/engine.ts'
 import type { WriteBatch } from '../storage/write-batch.ts'
@@ -314,16 +315,24 @@ export class ShardMachine {
   /**
    * Like `usage`, but counts values that have expired by `now` as history. `changesAt` is when
    * further values expire. The counts are signed, so that their sum over all shards is exact.
+   * Receipts count toward the bytes of their keyspace, but are not keys.
    */
   liveUsage(now: number): { readonly usage: KeyspaceUse[]; readonly changesAt: number } {
-    const usage: KeyspaceUse[] = []
+    const usage = new Map<KeyspaceId, KeyspaceUse>()
     let earliest = Infinity
-    for (const [keyspace, counts] of this.state.usage) {
+    for (const [id, counts] of this.state.usage) {
       const { changesAt, ...use } = counts.at(now)
-      usage.push({ keyspace, ...use })
+      const keyspace = ownerOf(id)
+      const { keys = 0, bytes = 0, historyBytes = 0 } = usage.get(keyspace) ?? {}
+      usage.set(keyspace, {
+        keyspace,
+        keys: isCompanion(id) ? keys : keys + use.keys,
+        bytes: bytes + use.bytes,
+        historyBytes: historyBytes + use.historyBytes,
+      })
       earliest = Math.min(earliest, changesAt)
     }
-    return { usage, changesAt: earliest }
+    return { usage: [...usage.values()], changesAt: earliest }
   }
 
   /** For each keyspace, the lowest GC point that would reduce its usage; Infinity if none would. */

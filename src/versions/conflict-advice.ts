@@ -90,6 +90,8 @@ export function adviceOf(explanation: ConflictExplanation, words: ConflictWords)
         readAgain,
         'Split large lists, texts and documents across several keys to keep each merge small.',
       ]
+    case 'TEST_FAILED':
+      return ['Discard the edit, since its condition no longer holds.', readAgain]
     case 'RESOLVED':
       return []
     default:

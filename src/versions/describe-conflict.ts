@@ -212,6 +212,8 @@ function describeReason(explanation: ConflictExplanation): string {
       return 'the conflict policy is "abort", which rejects every conflicting write'
     case 'WORK_BOUND':
       return 'the merge exceeds the work limit, or its result exceeds the value size limit'
+    case 'TEST_FAILED':
+      return 'a test of the patch does not hold for the stored document'
     case 'RESOLVED':
       return 'the conflict policy resolved it'
     default:

@@ -70,6 +70,8 @@ const INTRODUCED_BY = {
   sparesUnseenWrites: FEATURES.seenExpiries,
   /** An offline edit that only assumes an expiry is never merged. Before: as a second creation. */
   checksAssumedExpiries: FEATURES.seenExpiries,
+  /** Every live version has its creation time. Before: only after a recent deletion. */
+  datesCreations: FEATURES.offlineReceipts,
 } satisfies Record<string, AppliedFeatureRow>
 
 export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_BY]: boolean }

@@ -7,6 +7,7 @@ import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
 import type { Key } from '../base/ids.ts'
 import { hashOf } from '../model/token.ts'
 import { CHECKSUM_START, checksumOf, sumBytes } from './checksum.ts'
+import { truncateValue } from './truncate-explanation.ts'
 import { readValue, valueBytes, writeValue } from './value-codec.ts'
 import type { Value } from './value.ts'
 
@@ -22,12 +23,13 @@ export interface Splice {
 /** It has the fields of `wire.OfflineWrite`. A base without a value has neither. */
 export interface OfflineBase {
   readonly baseSplice?: Splice
+  /** If set, the splice makes only the start of the base, for a conflict to show. */
   readonly baseDigest?: Uint8Array
 }
 
 export const DIGEST_BYTES = 8
 
-/** A base with at most this many bytes of its own is sent whole, for a conflict to show. */
+/** A base with at most this many bytes of its own is always sent whole. */
 const SMALL_BYTES_MAX = 256
 
 const NO_BYTES = Buffer.alloc(0)
@@ -46,7 +48,10 @@ export function offlineBaseOf(
   const mayMerge = isContinued && base.type === value?.type && base.type !== 'bytes'
   return mayMerge || baseSplice.middle.length <= SMALL_BYTES_MAX
     ? { baseSplice }
-    : { baseDigest: digestOf(base) }
+    : {
+        baseSplice: spliceOf(truncateValue(base, SMALL_BYTES_MAX), value),
+        baseDigest: digestOf(base),
+      }
 }
 
 /** `base` in terms of `value`. */

@@ -15,6 +15,8 @@ import { listLength } from './types/list.ts'
 import { valueBytes, withOwnBytes } from './value-codec.ts'
 import {
   areSimpleFlags,
+  FLAG_AUTHOR,
+  FLAG_RECREATED,
   readVersion,
   TIMESTAMP_END,
   withOptionalFields,
@@ -93,6 +95,21 @@ function u32At(bytes: string, at: number): number {
  */
 export function isSimple(packed: PackedVersion): boolean {
   return typeof packed === 'string' && areSimpleFlags(packed.charCodeAt(0))
+}
+
+/** The `recreatedAt` of a simple version. */
+export function creationOfSimple(packed: string): number | undefined {
+  const flags = packed.charCodeAt(0)
+  if ((flags & FLAG_RECREATED) === 0) return undefined
+  const authorBytes = (flags & FLAG_AUTHOR) === 0 ? -1 : packed.charCodeAt(TIMESTAMP_END)
+  if (authorBytes >= 0x80) return unpackVersion(packed, '').recreatedAt
+  let at = TIMESTAMP_END + 1 + authorBytes
+  let time = 0
+  for (let unit = 1; ; unit *= 0x80) {
+    const byte = packed.charCodeAt(at++)
+    time += (byte & 0x7f) * unit
+    if (byte < 0x80) return time
+  }
 }
 
 /** Estimated memory, in bytes, of a version packed as a string of this length. */

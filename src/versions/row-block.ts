@@ -14,6 +14,7 @@ import {
   FLAG_EXPIRY,
   FLAG_TOMBSTONE,
   FLAGS_OPTIONAL,
+  optionalFieldsIn,
   readVersion,
   skipToValue,
   writeVersion,
@@ -40,8 +41,12 @@ export function writeRow(writer: ByteWriter, key: Key, version: Version, incarna
 
 /** As `writeRow`, for an encoded version. */
 export function writeEncodedRow(writer: ByteWriter, key: Key, version: Buffer): void {
-  if ((version[0]! & FLAGS_OPTIONAL) === 0) writer.latin1(key).bytes(version)
-  else writeRow(writer, key, readVersion(new ByteReader(version), ''))
+  const [start, end] = optionalFieldsIn(version)
+  writer.latin1(key).varint(version.length - (end - start))
+  writer
+    .u8(version[0]! & ~FLAGS_OPTIONAL)
+    .raw(version.subarray(1, start))
+    .raw(version.subarray(end))
 }
 
 /** The leading fields of an encoded version. */

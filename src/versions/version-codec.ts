@@ -9,7 +9,7 @@
  * | expiry | flag 2 | varint |
  * | author | flag 4 | varint length, UTF-8 |
  * | edited since | flag 32 | varint |
- * | recreated at | flag 64 | varint |
+ * | created at | flag 64 | varint |
  * | pruned entries | flag 128 | see `writePruned` |
  * | clock | not flag 8 | see below |
  * | dot | not flag 8 | varint index in the clock + 1, or 0 and the actor; varint counter |
@@ -25,7 +25,7 @@
  * as events of the new one. A context from the earlier history is recognized by the incarnation
  * that it contains (context.ts).
  */
-import { MalformedBytes, type ByteReader, type ByteWriter } from '../base/bytes.ts'
+import { ByteReader, MalformedBytes, type ByteWriter } from '../base/bytes.ts'
 import { NEVER, timestamp, type Timestamp } from '../base/ids.ts'
 import { storeActor } from './actor.ts'
 import { StoreEvent } from './store-event.ts'
@@ -35,12 +35,12 @@ import type { Dot, VectorClock, Version } from './version.ts'
 
 export const FLAG_TOMBSTONE = 1
 export const FLAG_EXPIRY = 2
-const FLAG_AUTHOR = 4
+export const FLAG_AUTHOR = 4
 const FLAG_PLAIN = 8
 /** 16 is not a flag, because rows that are not versions start with the bytes 0x10 to 0x12. */
 const FLAG_EDITED_SINCE = 32
 /** On a tombstone, the field is `emptySince`. */
-const FLAG_RECREATED = 64
+export const FLAG_RECREATED = 64
 const FLAG_PRUNED = 128
 /** The fields that serve only writes with a context from before the version. */
 export const FLAGS_OPTIONAL = FLAG_EDITED_SINCE | FLAG_RECREATED | FLAG_PRUNED
@@ -56,7 +56,7 @@ export const TIMESTAMP_END = 9
 
 /** Whether a version with these flags is plain, has a value and never expires. */
 export function areSimpleFlags(flags: number): boolean {
-  return (flags & ~FLAG_AUTHOR) === FLAG_PLAIN
+  return (flags & ~(FLAG_AUTHOR | FLAG_RECREATED)) === FLAG_PLAIN
 }
 
 /** The first byte of the version. */
@@ -99,15 +99,27 @@ export function readVersion(reader: ByteReader, incarnation: string): Version {
   const at = timestamp(reader.u64be())
   const expiry = (flags & FLAG_EXPIRY) === 0 ? NEVER : timestamp(reader.varint())
   const author = (flags & FLAG_AUTHOR) === 0 ? '' : reader.utf8()
+  // Nearly every version has its creation time, and none of the other optional fields.
+  const isUsual = (flags & (FLAGS_OPTIONAL | FLAG_TOMBSTONE)) === FLAG_RECREATED
+  const recreatedAt = isUsual ? reader.varint() : 0
   const optional =
-    (flags & FLAGS_OPTIONAL) === 0 ? undefined : readOptionalFields(reader, flags, incarnation)
+    isUsual || (flags & FLAGS_OPTIONAL) === 0
+      ? undefined
+      : readOptionalFields(reader, flags, incarnation)
   const plain = (flags & FLAG_PLAIN) !== 0
   const event = plain ? plainClock(at, incarnation) : undefined
   const clock = event ?? readClock(reader, incarnation)
   const dot = event ?? readDot(reader, clock, incarnation)
   const value = (flags & FLAG_TOMBSTONE) === 0 ? readValue(reader) : undefined
+  if (isUsual) return { timestamp: at, clock, dot, author, expiry, value, recreatedAt }
   const version = { timestamp: at, clock, dot, author, expiry, value }
   return optional === undefined ? version : withOptionalFields(version, optional)
+}
+
+/** A version that has no optional fields, with its creation time. */
+export function createdAt(version: Version, recreatedAt: number): Version {
+  const { timestamp: at, clock, dot, author, expiry, value } = version
+  return { timestamp: at, clock, dot, author, expiry, value, recreatedAt }
 }
 
 /** Adds only the fields that are set, so that all other versions keep one V8 hidden class. */
@@ -168,14 +180,32 @@ function readNamedDot(reader: ByteReader, incarnation: string): Dot {
 }
 
 /**
- * Moves the reader from the start of a version to its value.
+ * Where the optional fields of an encoded version start and end.
  * @throws MalformedBytes
  */
-export function skipToValue(reader: ByteReader): void {
+export function optionalFieldsIn(version: Uint8Array): [start: number, end: number] {
+  const reader = new ByteReader(version)
+  const flags = skipToOptionalFields(reader)
+  const start = reader.offset
+  readOptionalFields(reader, flags, '')
+  return [start, reader.offset]
+}
+
+/** Returns the flags. */
+function skipToOptionalFields(reader: ByteReader): number {
   const flags = reader.u8()
   reader.skip(TIMESTAMP_END - 1)
   if ((flags & FLAG_EXPIRY) !== 0) reader.varint()
   if ((flags & FLAG_AUTHOR) !== 0) reader.skip(reader.varint())
+  return flags
+}
+
+/**
+ * Moves the reader from the start of a version to its value.
+ * @throws MalformedBytes
+ */
+export function skipToValue(reader: ByteReader): void {
+  const flags = skipToOptionalFields(reader)
   if ((flags & FLAGS_OPTIONAL) !== 0) readOptionalFields(reader, flags, '')
   if ((flags & FLAG_PLAIN) === 0) readDot(reader, readClock(reader, ''), '')
 }

@@ -65,7 +65,8 @@ export interface Version {
    */
   readonly editedSince?: number
   /**
-   * When the key last got a value after a deletion or expiry, unless the GC point has passed that.
+   * When the key got its value, at first or after a deletion or expiry, like etcd's
+   * `create_revision`. Before evaluation version 11, only a recent re-creation was kept.
    * This, `pruned` and `prunedDot` need evaluation version 8.
    */
   readonly recreatedAt?: number
@@ -153,6 +154,7 @@ export type ConflictRelation = 'STALE' | 'CONCURRENT' | 'EXISTS' | 'UNKNOWN'
  * - `UNKNOWN_CONTEXT`: the context cannot be matched to the key's history.
  * - `POLICY_ABORT`: the policy is `abort`.
  * - `WORK_BOUND`: the merge exceeds the work limit, or its result exceeds the value size limit.
+ * - `TEST_FAILED`: a `test` of an offline patch does not hold for the stored document.
  * - `RESOLVED`: the conflict was resolved. This appears only in the conflict log, whose outcome
  *   shows how.
  */
@@ -166,6 +168,7 @@ export type ConflictReason =
   | 'UNKNOWN_CONTEXT'
   | 'POLICY_ABORT'
   | 'WORK_BOUND'
+  | 'TEST_FAILED'
   | 'RESOLVED'
 
 /** The specific cause of an `UNKNOWN_CONTEXT` conflict. */

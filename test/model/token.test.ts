@@ -35,7 +35,7 @@ describe('tokenOf', () => {
   })
 
   it('agrees with the native library on every length, seed and rule', () => {
-    const anyId = fc.integer({ min: 1, max: 2 ** 32 - 1 }).map(keyspaceId)
+    const anyId = fc.integer({ min: 1, max: 2 ** 31 - 1 }).map(keyspaceId)
     fc.assert(
       fc.property(anyId, fc.oneof(anyKey, taggyKey), anyRule, (keyspace, key, rule) => {
         const expected = xxh32(keyBytes(partitionOf(key, rule)), keyspace)

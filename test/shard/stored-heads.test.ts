@@ -106,7 +106,7 @@ describe('the stored heads of an entry', () => {
     const writes = Array.from({ length: 300 }, (_, i) => put(`key${i}`, 'x'.repeat(2048)))
     pair.write(...writes)
     pair.restart()
-    assert.equal(pair.write(...writes).length, 253)
+    assert.equal(pair.write(...writes).length, 252)
     pair.assertEqualRows()
   })
 

@@ -50,6 +50,7 @@ function keysMaxOf(request: string, operationsMax: number): number | undefined {
     case 'ReservationRequest':
       return RESERVED_KEYS_MAX
     case 'BatchGetRequest':
+    case 'ReceiptsRequest':
     case 'BatchPutRequest':
       return BATCH_MAX
     case 'BeginRequest':

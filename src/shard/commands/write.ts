@@ -18,6 +18,7 @@ import { writeOverQuota } from '../evaluation/quota.ts'
 import { countRewrite } from '../evaluation/rewrites.ts'
 import { loadForDelta, writeHead } from '../evaluation/write-heads.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
+import { visitWithReceipts } from '../evaluation/receipts.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -48,7 +49,7 @@ export const write: CommandDefinition<Write> = {
     write: readWriteOperation(reader),
   }),
   visit(command, visitor) {
-    visitor.operation(command.write)
+    visitWithReceipts(visitor, command.write)
   },
   apply: applyWrite,
 }
@@ -107,6 +108,7 @@ function finish(
       if (write.op !== 'put' || outcome !== 'APPLIED')
         countRewrite(context, write, entry, evaluated, undefined)
       writeHead(context, entry, version)
+      evaluated.receipts?.forEach((each) => writeHead(context, each.entry, each.version))
       const outcomes = outcome === 'APPLIED' ? APPLIED_ONCE : [outcome]
       record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes })
       const result = { outcome, timestamp: writeTimestamp, value: evaluated.returned }

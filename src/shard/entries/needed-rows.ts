@@ -9,6 +9,7 @@
  * entry supersedes it, or to an older version, which is requested here.
  */
 import type { Key, KeyRef, KeyspaceId, OperationId } from '../../base/ids.ts'
+import { keyBytesIn } from '../../model/receipts.ts'
 import { tokenOf } from '../../model/token.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import { decodeContext } from '../../versions/context.ts'
@@ -233,7 +234,8 @@ class RowSearch implements CommandVisitor {
     if (this.received?.has(keyspace, key) === true) return
     if (this.fetched?.heldHead({ keyspace, key }) !== undefined) return
     const rules = this.rules(keyspace)
-    if (rules === undefined || key.length < 1 || key.length > this.batch.limits.keyBytes) return
+    const keyBytes = keyBytesIn(keyspace, this.batch.limits.keyBytes)
+    if (rules === undefined || key.length < 1 || key.length > keyBytes) return
     const token = tokenOf(keyspace, key, rules.partition)
     if (rangeContains(this.state.descriptor.range, token)) {
       this.wanted().wantHead(keyspace, key, token, operation && isConditional(operation))
@@ -276,5 +278,7 @@ type Compared = Extract<TransactOperation, { op: 'put' | 'delete' }>
 
 function isCompared(operation: TransactOperation): operation is Compared {
   if (operation.op !== 'put' && operation.op !== 'delete') return false
+  // An offline write brings its base.
+  if (operation.offline !== undefined) return false
   return operation.context.length > 0 || operation.ownDots.length > 0
 }

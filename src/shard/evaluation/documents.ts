@@ -7,6 +7,7 @@ import { FEATURES } from '../../base/features.ts'
 import type { Compare, TransactOperation } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
 import type { EntryContext } from './entry-context.ts'
+import { isBlind } from './operations.ts'
 import { exceedsEntry, passesAsSmall } from './rewrites.ts'
 
 /** Once an entry has parsed this many bytes, its further document commands are deferred. */
@@ -25,8 +26,7 @@ export function isDeferred(
 
 function mayParse(operation: TransactOperation): boolean {
   if (operation.op !== 'put') return operation.op === 'patch' || operation.op === 'mergePatch'
-  const { value, context, ownDots } = operation
-  return value.type === 'json' && (context.length > 0 || ownDots.length > 0)
+  return operation.value.type === 'json' && !isBlind(operation)
 }
 
 /** The lowest evaluation version for these operations and conditions, as far as documents go. */
@@ -34,6 +34,8 @@ export function evaluationOf(
   operations: readonly TransactOperation[],
   compares: readonly Compare[] = [],
 ): number {
+  if (operations.some((operation) => 'offline' in operation))
+    return FEATURES.offlineReceipts.evaluation
   if (operations.some((operation) => 'deletedAt' in operation || 'examinedAt' in operation))
     return FEATURES.actualDeletions.evaluation
   if (operations.some((operation) => 'ifExists' in operation))

@@ -11,6 +11,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import { keyText, timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
+import { keyBytesIn } from '../../model/receipts.ts'
 import { tokenOf } from '../../model/token.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import type { LockHolder, Footprint } from '../../txn/locks.ts'
@@ -138,7 +139,7 @@ export class EntryContext {
     const rules = this.rules(keyspace)
     if (rules === undefined) return unknownKeyspace(keyspace)
     const { state } = this
-    const { keyBytes } = this.batch.limits
+    const keyBytes = keyBytesIn(keyspace, this.batch.limits.keyBytes)
     // A key from before the limit was lowered may be cached on some replicas only.
     const entry = key.length <= keyBytes ? state.heads.get(keyspace, key) : undefined
     const { range } = state.descriptor

@@ -14,7 +14,8 @@ import { CONTEXT_OF_NOTHING, decodeContext, encodeContext } from '../../versions
 import { dotsPrunedSince } from '../../versions/pruned-dots.ts'
 import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { evaluateWithBase } from '../../versions/base-end.ts'
-import { blindVersion, evaluateWrite } from '../../versions/evaluate.ts'
+import { blindVersion, evaluateWrite, type Evaluation } from '../../versions/evaluate.ts'
+import { evaluateOffline } from '../../versions/evaluate-offline.ts'
 import type { EncodedEdit } from '../../versions/encoded-edit.ts'
 import type { EvaluationRules } from '../../versions/evaluation-rules.ts'
 import { endOfTtl, hasPassed } from '../../versions/expiry.ts'
@@ -36,7 +37,9 @@ import type { IncomingWrite, WriteInput } from '../../versions/write-input.ts'
 import type { OperationOf, PopOperation, WriteOperation } from '../messages/command.ts'
 import { storedBytes, withExcerpt } from '../rows/outlines.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
-import { successorOf, withEmptySince } from './successor.ts'
+import { newReceipts, receiptProblem } from './receipts.ts'
+import type { HeadWrite } from './write-heads.ts'
+import { successorOf, successorOfSimple, withEmptySince } from './successor.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
 export type Evaluated =
@@ -51,6 +54,8 @@ export type Evaluated =
       readonly builtOnExpiry: Timestamp
       /** An increment created the value, with its TTL. */
       readonly startsTtl?: boolean
+      /** Those of an offline write. They must be stored with the version. */
+      readonly receipts?: readonly HeadWrite[]
     }
   /** The write was already applied and has no effect. */
   | { readonly kind: 'duplicate'; readonly version: Version }
@@ -140,30 +145,32 @@ export function evaluateCompared(
   tentative: Version | undefined,
 ): Evaluated {
   const { state, batch, writeTimestamp, evaluation } = context
-  const { keyspace, key, ownDots } = write
+  const { keyspace, ownDots, offline } = write
   const isPut = write.op === 'put'
   const value = isPut ? write.value : undefined
   const expiry = isPut ? requestedExpiry(write, writeTimestamp) : NEVER
   const ifAbsent = isPut && write.ifAbsent
-  if (write.context.length === 0 && ownDots.length === 0 && !ifAbsent) {
-    const isSimple = tentative === undefined && entry.isSimple
-    const head = isSimple ? undefined : (tentative ?? context.head(entry))
-    const before = isSimple ? state.simplePredecessor(entry) : head
-    const live =
-      evaluation.deletesExpiredPuts && hasPassed(expiry, writeTimestamp) ? undefined : value
-    const created = blindVersion(before, live, expiry, writeTimestamp, state.incarnation, author)
-    const version = withEmptySince(context, entry, created)
+  if (write.context.length === 0 && ownDots.length === 0 && !ifAbsent && !offline) {
+    const isExpired = evaluation.deletesExpiredPuts && hasPassed(expiry, writeTimestamp)
+    const version = overwrite(
+      context,
+      entry,
+      tentative,
+      isExpired ? undefined : value,
+      expiry,
+      author,
+    )
     return {
       kind: 'write',
-      version: head
-        ? successorOf(context, keyspace, head, version, tentative !== undefined)
-        : version,
+      version,
       outcome: 'APPLIED',
       storeDot: true,
       returned: undefined,
       builtOnExpiry: NEVER,
     }
   }
+  const problem = offline && receiptProblem(context, write, offline, author)
+  if (problem !== undefined) return rejected(write, problem.code, problem.message)
   const current = tentative ?? context.head(entry)
   const keepExpiry = isPut && write.keepExpiry === true
   const incoming = {
@@ -185,9 +192,10 @@ export function evaluateCompared(
     incoming,
     policy,
     evaluation,
-    prunedDots: evaluation.keepsPrunedDots
-      ? prunedDotsOf(context, entry, current, incoming)
-      : undefined,
+    prunedDots:
+      evaluation.keepsPrunedDots && !offline
+        ? prunedDotsOf(context, entry, current, incoming)
+        : undefined,
     writeTimestamp,
     incarnation: state.incarnation,
     // The setting may be 1, but a clock needs room for the store and the writer.
@@ -199,7 +207,8 @@ export function evaluateCompared(
     gcPoint: state.gcPoint(keyspace),
     base: 'unfetched',
   }
-  let result = evaluateWrite(input)
+  let result = offline ? evaluateOffline(input, offline) : evaluateWrite(input)
+  if (offline) context.baseBytes += context.liveBytes(entry)
   let builtOnExpiry = NEVER
   if (result.kind === 'need-base') {
     const base = context.pastVersion(entry, result.timestamp)
@@ -210,6 +219,26 @@ export function evaluateCompared(
     const headFollowsBase = tentative === undefined && baseSupersededAt === current!.timestamp
     result = evaluateWithBase({ ...input, base, headFollowsBase, baseSupersededAt })
   }
+  return recorded(context, write, entry, tentative, input, result, builtOnExpiry)
+}
+
+/**
+ * Logs the conflict of an evaluation, and completes its version.
+ * @param baseExpiry that of the merge base, if the result depends on it
+ */
+function recorded(
+  context: EntryContext,
+  write: Compared,
+  entry: HeadEntry,
+  tentative: Version | undefined,
+  { current, policy, incoming: { keepExpiry } }: WriteInput,
+  result: Evaluation,
+  baseExpiry: Timestamp,
+): Evaluated {
+  const { writeTimestamp, evaluation } = context
+  const { keyspace, key, offline } = write
+  const isPut = write.op === 'put'
+  let builtOnExpiry = baseExpiry
   switch (result.kind) {
     case 'write': {
       const { outcome, storeDot, conflict } = result
@@ -223,7 +252,11 @@ export function evaluateCompared(
       }
       // A write depends on the previous value if it was resolved, keeps the expiry, or would have
       // conflicted with an expiry.
-      if (outcome !== 'APPLIED' || keepExpiry || (policy !== 'lww' && evaluation.respectsDeletions))
+      if (
+        outcome !== 'APPLIED' ||
+        keepExpiry === true ||
+        (policy !== 'lww' && evaluation.respectsDeletions)
+      )
         builtOnExpiry = lesserExpiry(builtOnExpiry, liveExpiry(current))
       // If its own expiry passes before the commit, the write must be merged as a delete.
       if (
@@ -234,7 +267,19 @@ export function evaluateCompared(
       )
         builtOnExpiry = lesserExpiry(builtOnExpiry, write.expiry)
       const returned = outcome === 'MERGED' ? version.value : undefined
-      return { kind: 'write', version, outcome, storeDot, returned, builtOnExpiry }
+      const written = {
+        kind: 'write',
+        version,
+        outcome,
+        storeDot,
+        returned,
+        builtOnExpiry,
+      } as const
+      if (!offline) return written
+      // Every outcome depends on which of the two expiries have passed.
+      const least = lesserExpiry(liveExpiry(current), liveExpiry(version))
+      const receipts = newReceipts(context, write, offline, outcome)
+      return { ...written, builtOnExpiry: least, receipts }
     }
     case 'duplicate':
       return result
@@ -255,6 +300,25 @@ export function evaluateCompared(
     case 'need-base':
       throw new Error('unreachable')
   }
+}
+
+/** The version of a blind write. It does not unpack a simple head. */
+function overwrite(
+  context: EntryContext,
+  entry: HeadEntry,
+  tentative: Version | undefined,
+  value: Value | undefined,
+  expiry: Timestamp,
+  author: string,
+): Version {
+  const { state, writeTimestamp } = context
+  const isSimple = tentative === undefined && entry.isSimple
+  const head = isSimple ? undefined : (tentative ?? context.head(entry))
+  const before = isSimple ? state.simplePredecessor(entry) : head
+  const version = blindVersion(before, value, expiry, writeTimestamp, state.incarnation, author)
+  if (isSimple) return successorOfSimple(context, entry, version)
+  const marked = withEmptySince(context, entry, version)
+  return successorOf(context, entry.keyspace, head, marked, tentative !== undefined)
 }
 
 /** Whether the writer only has to order its fields again, against a newer version. */

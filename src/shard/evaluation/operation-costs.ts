@@ -13,8 +13,9 @@ const BYTES_PER_WORK_AT_END = 128
 /** Whether the operation is a put or delete that is compared with the stored versions. */
 export function isConditional(operation: TransactOperation): boolean {
   if (operation.op !== 'put' && operation.op !== 'delete') return false
-  const { context, ownDots } = operation
-  return context.length > 0 || ownDots.length > 0 || (operation.op === 'put' && operation.ifAbsent)
+  const { context, ownDots, offline } = operation
+  if (context.length > 0 || ownDots.length > 0 || offline !== undefined) return true
+  return operation.op === 'put' && operation.ifAbsent
 }
 
 /** Whether the new version of a list shares all but one end with the previous one. */
@@ -39,7 +40,8 @@ export function* loadFor(
   entry: HeadEntry,
   tentative: Version | undefined,
 ): Steps<void> {
-  if (isConditional(write))
+  if ('offline' in write) yield* loadLive(context, entry)
+  else if (isConditional(write))
     yield* context.rows.loadVersions(entry, write, neededValues(context, write, entry, tentative))
   else if (write.op !== 'put' && write.op !== 'delete' && tentative === undefined)
     yield* loadLive(context, entry)

@@ -23,6 +23,7 @@ import {
   writePatchStep,
   writeRule,
 } from '../messages/document-codec.ts'
+import { offlineBytes, readOffline, writeOffline } from '../messages/offline-codec.ts'
 import { readDelete, readPut, writeComparedParts } from '../messages/operation-codec.ts'
 import { readKey, readKeyspace, readList, readMember, writeList } from '../rows/field-codecs.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
@@ -51,12 +52,15 @@ const TAGS = [
   ...(['patch-if-exists', 'mergePatch-if-exists'] as const),
   // A prefix with `deletedAt` and `examinedAt` of the put that follows, before its other prefixes.
   'offline-times',
+  // A prefix with the offline part of the put or delete that follows, before all others.
+  'offline',
 ] as const
 const EDIT_TIMES = TAGS.indexOf('edit-times')
 const OFFLINE_TIMES = TAGS.indexOf('offline-times')
+const OFFLINE = TAGS.indexOf('offline')
 const MERGE_RULES = TAGS.indexOf('merge-rules')
 const OMIT_VALUE = TAGS.indexOf('omit-value')
-type Prefix = 'omit-value' | 'merge-rules' | 'edit-times' | 'offline-times'
+type Prefix = 'omit-value' | 'merge-rules' | 'edit-times' | 'offline-times' | 'offline'
 type Tag = Exclude<(typeof TAGS)[number], Prefix>
 
 /** A key's value partway through the transaction; `lost` = it cannot be computed. */
@@ -102,19 +106,21 @@ const TABLE: { readonly [Op in WriteOperation['op']]: WriteSpec<OperationOf<Op>>
       if (put.ttlMicros !== undefined) writer.varint(put.ttlMicros)
     },
     decode: readPut,
-    bytes: ({ key, context, value, mergeRules, editTimes }) =>
+    bytes: ({ key, context, value, mergeRules, editTimes, offline }) =>
       key.length +
       context.length +
       valueBytes(value) +
       (mergeRules ? rulesBytes(mergeRules) : 0) +
-      (editTimes ? fieldsBytes(editTimes.fields) : 0),
+      (editTimes ? fieldsBytes(editTimes.fields) : 0) +
+      (offline ? offlineBytes(offline) : 0),
     evaluate: evaluatePut,
     rebuild: (put) => ({ value: isBlind(put) && !put.ifAbsent ? put.value : 'lost' }),
   },
   delete: {
     encode: (writer, write) => writeComparedParts(writer, write, timestamp(0), false),
     decode: readDelete,
-    bytes: ({ key, context }) => key.length + context.length,
+    bytes: ({ key, context, offline }) =>
+      key.length + context.length + (offline ? offlineBytes(offline) : 0),
     evaluate: evaluateCompared,
     rebuild: (write) => ({ value: isBlind(write) ? 'absent' : 'lost' }),
   },
@@ -205,8 +211,8 @@ function rebuildEdit(edit: EncodedEdit, before: IntermediateValue): Rebuilt {
   return { value: edited.kind === 'edited' ? edited.value : 'lost' }
 }
 
-export function isBlind({ context, ownDots }: OperationOf<'put' | 'delete'>): boolean {
-  return context.length === 0 && ownDots.length === 0
+export function isBlind({ context, ownDots, offline }: OperationOf<'put' | 'delete'>): boolean {
+  return context.length === 0 && ownDots.length === 0 && offline === undefined
 }
 
 /**
@@ -223,6 +229,7 @@ export function writeOperation(
   keyspace = operation.keyspace,
 ): void {
   let tag: Tag = operation.op
+  if ('offline' in operation) writeOffline(writer.u8(OFFLINE), operation.offline)
   if (operation.op === 'put') {
     if (operation.ttlMicros !== undefined) tag = 'put-with-ttl'
     else if (operation.keepExpiry === true) tag = 'put-keeping-expiry'
@@ -243,7 +250,16 @@ export function writeOperation(
 /** @throws MalformedBytes if the bytes are not an operation */
 export function readTransactOperation(reader: ByteReader): TransactOperation {
   const tag = readMember(reader, TAGS, 'operation')
+  if (tag === 'offline') return readOfflineWrite(reader)
   return tag === 'offline-times' ? readOfflinePut(reader) : readTagged(reader, tag)
+}
+
+function readOfflineWrite(reader: ByteReader): WriteOperation {
+  const offline = readOffline(reader)
+  const tag = readMember(reader, TAGS, 'operation')
+  const write = tag === 'offline-times' ? readOfflinePut(reader) : readTagged(reader, tag)
+  if (write.op === 'put' || write.op === 'delete') return { ...write, offline }
+  throw new MalformedBytes(`only a put or delete can be an offline write, not ${write.op}`)
 }
 
 function readTagged(reader: ByteReader, tag: (typeof TAGS)[number]): TransactOperation {
@@ -290,7 +306,8 @@ function readAfterPrefix(
     tag === 'omit-value' ||
     tag === 'merge-rules' ||
     tag === 'edit-times' ||
-    tag === 'offline-times'
+    tag === 'offline-times' ||
+    tag === 'offline'
   ) {
     throw new MalformedBytes('an operation has two prefixes')
   }

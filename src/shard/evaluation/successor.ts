@@ -1,11 +1,12 @@
 /**
  * Passes on, from a version to its successor, what a late write must know about the versions in
- * between: whether the key was deleted, and which clock entries were pruned. A merge therefore does
+ * between: when the value was created, and which clock entries were pruned. A merge therefore does
  * not read those versions.
  */
-import type { KeyspaceId } from '../../base/ids.ts'
+import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
+import { creationOfSimple } from '../../versions/packed-version.ts'
 import { nextPage } from '../../versions/pruned-dots.ts'
-import { withOptionalFields } from '../../versions/version-codec.ts'
+import { createdAt, withOptionalFields } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { EntryContext } from './entry-context.ts'
@@ -21,21 +22,55 @@ export function successorOf(
   version: Version,
   isTentative = false,
 ): Version {
-  const { respectsDeletions, keepsPrunedDots } = context.evaluation
-  if (previous === undefined) return version
+  const { datesCreations, keepsPrunedDots } = context.evaluation
+  if (previous === undefined)
+    return datesCreations && version.value !== undefined
+      ? withOptionalFields(version, { recreatedAt: version.timestamp })
+      : version
   const gcPoint = context.state.gcPoint(keyspace)
-  const since =
-    previous.value === undefined
-      ? version.timestamp
-      : (version.recreatedAt ?? previous.recreatedAt ?? 0)
+  const known =
+    previous.value === undefined ? version.timestamp : (version.recreatedAt ?? previous.recreatedAt)
   // A page must stay with a version that is stored.
   const pageSize = isTentative ? Infinity : context.batch.limits.clockActors
   return withOptionalFields(version, {
     recreatedAt:
-      respectsDeletions && version.value !== undefined && since > gcPoint ? since : undefined,
+      version.value &&
+      (known && datesCreations
+        ? known
+        : keptCreation(context, keyspace, known, previous.timestamp)),
     pruned: keepsPrunedDots ? nextPage(previous, version, gcPoint, pageSize) : undefined,
     prunedDot: version.prunedDot ?? (isTentative ? previous.prunedDot : undefined),
   })
+}
+
+/** As `successorOf`, for a blind write over a simple head. */
+export function successorOfSimple(
+  context: EntryContext,
+  entry: HeadEntry,
+  version: Version,
+): Version {
+  if (version.value === undefined) return version
+  const known = creationOfSimple(entry.packed as string)
+  const at =
+    known && context.evaluation.datesCreations
+      ? known
+      : keptCreation(context, entry.keyspace, known, entry.timestamp!)
+  return at === undefined ? version : createdAt(version, at)
+}
+
+/**
+ * The creation time to pass on in an older entry, or from a head that has none. Such a head, from
+ * an older entry or a backup, has had a value at least since the GC point.
+ */
+function keptCreation(
+  { evaluation, state }: EntryContext,
+  keyspace: KeyspaceId,
+  known: number | undefined,
+  previous: Timestamp,
+): number | undefined {
+  const gcPoint = state.gcPoint(keyspace)
+  if (evaluation.datesCreations) return Math.max(1, Math.min(previous, gcPoint))
+  return evaluation.respectsDeletions && (known ?? 0) > gcPoint ? known : undefined
 }
 
 /** Marks a tombstone that removes nothing. A transaction's own versions do not count. */

@@ -61,6 +61,9 @@ interface TentativeWrite {
   rewrittenBytes: number
 }
 
+/** A receipt's dot and lifetime start at the commit. */
+const RECEIPT = { storeDot: true, relativeExpiry: true, rewrittenBytes: 0 }
+
 /** The reply for a transaction that cannot proceed. */
 export function stopReply(
   context: EntryContext,
@@ -330,6 +333,9 @@ export class TransactionWork {
         const rewrittenBytes = addsUp ? counted + bytes : Math.max(counted, bytes)
         this.rewrittenBytes += rewrittenBytes - counted
         this.tentative.set(entry, { entry, version, storeDot, relativeExpiry, rewrittenBytes })
+        evaluated.receipts?.forEach((each) =>
+          this.tentative.set(each.entry, { ...each, ...RECEIPT }),
+        )
         // An expiry that moves with the commit timestamp cannot pass before it. A merge may also
         // depend on its base.
         if (evaluated.builtOnExpiry !== movingExpiry || outcome === 'MERGED')

@@ -15,6 +15,7 @@ import type { Pop } from '../../versions/list-access.ts'
 import type { EncodedEdit } from '../../versions/encoded-edit.ts'
 import type { EditTimes } from '../../versions/json/field-order.ts'
 import type { PathRule } from '../../versions/json/rules.ts'
+import type { OfflineWrite } from '../../versions/offline-write.ts'
 import type { Value } from '../../versions/value.ts'
 import type { Policy } from '../../versions/version.ts'
 
@@ -45,12 +46,14 @@ export type WriteOperation =
       readonly mergeRules?: readonly PathRule[]
       /** How many of the last `mergeRules` the gateway took from a collection. Not logged. */
       readonly storedRuleCount?: number
-      /** Only with own dots and a document. Needs evaluation version 6. */
+      /** Only for an offline edit of a document. Needs evaluation version 6. */
       readonly editTimes?: EditTimes
       /** See `PutRequest.deleted_at`. This and the next field need evaluation version 9. */
       readonly deletedAt?: number
       /** See `PutRequest.examined_at`. */
       readonly examinedAt?: number
+      /** Excludes own dots and `ttlMicros`. Needs evaluation version 11. */
+      readonly offline?: OfflineWrite
     }
   | {
       readonly op: 'delete'
@@ -59,6 +62,7 @@ export type WriteOperation =
       readonly context: Uint8Array
       readonly ownDots: readonly number[]
       readonly policy: Policy | undefined
+      readonly offline?: OfflineWrite
     }
   | (EncodedEdit & {
       readonly keyspace: KeyspaceId

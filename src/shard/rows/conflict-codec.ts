@@ -53,6 +53,7 @@ const REASONS: readonly ConflictReason[] = [
   'POLICY_ABORT',
   'WORK_BOUND',
   'RESOLVED',
+  'TEST_FAILED',
 ]
 const CAUSES: readonly UnknownCause[] = [
   'MALFORMED',

@@ -8,6 +8,7 @@
  */
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import { keyspaceId, type KeyspaceId } from '../../base/ids.ts'
+import { ownerOf } from '../../model/receipts.ts'
 import { readList, writeList } from '../rows/field-codecs.ts'
 
 /** The keyspace ids in [from, to). */
@@ -16,8 +17,10 @@ export interface KeyspaceRange {
   readonly to: KeyspaceId
 }
 
+/** A range includes the receipts of its keyspaces. */
 export function inKeyspaceRange({ from, to }: KeyspaceRange, id: KeyspaceId): boolean {
-  return id >= from && id < to
+  const owner = ownerOf(id)
+  return owner >= from && owner < to
 }
 
 export class DroppedKeyspaces {

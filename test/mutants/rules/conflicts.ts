@@ -100,8 +100,8 @@ export const CONFLICTS: MutantGroup = {
       name: 'recreation-not-passed-on',
       rule: 'every later version tells that the key was deleted and created again',
       where: 'src/shard/evaluation/successor.ts',
-      find: '?? previous.recreatedAt ?? 0',
-      put: '?? 0',
+      find: '?? previous.recreatedAt',
+      put: '?? undefined',
       caughtBy: { tests: [DELETIONS] },
     },
     {

@@ -78,8 +78,8 @@ export const GARBAGE_GROUP: MutantGroup = {
       name: 'expiring-head-treated-as-simple',
       rule: 'only a head without an expiry is replaced or written without being decoded',
       where: 'src/versions/version-codec.ts',
-      find: '(flags & ~FLAG_AUTHOR)',
-      put: '(flags & ~FLAG_AUTHOR & ~FLAG_EXPIRY)',
+      find: '~(FLAG_AUTHOR | FLAG_RECREATED)',
+      put: '~(FLAG_AUTHOR | FLAG_RECREATED | FLAG_EXPIRY)',
       caughtBy: { tests: [GARBAGE] },
     },
     {

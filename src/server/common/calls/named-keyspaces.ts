@@ -1,5 +1,6 @@
 /** The keyspaces that a client has reached by name with a request, for the check of name fences. */
 import type { KeyspaceId } from '../../../base/ids.ts'
+import { ownerOf } from '../../../model/receipts.ts'
 import { isRecorded } from '../../../shard/commands/index.ts'
 import { collectKeyspaces } from '../../../shard/entries/named-keyspaces.ts'
 import type { Command } from '../../../shard/messages/command.ts'
@@ -16,5 +17,5 @@ export function keyspacesOfCommand(command: Command): KeyspaceId[] {
 export function keyspacesOfRead(read: Read): KeyspaceId[] {
   if (read.kind === 'confirm') return [...read.reads, ...read.ranges].map((it) => it.keyspace)
   if (read.kind === 'reserve') return read.keys.map(({ keyspace }) => keyspace)
-  return 'keyspace' in read && read.kind !== 'export' ? [read.keyspace] : []
+  return 'keyspace' in read && read.kind !== 'export' ? [ownerOf(read.keyspace)] : []
 }

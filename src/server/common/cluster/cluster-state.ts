@@ -7,6 +7,7 @@ import { hasFeature } from '../../../base/features.ts'
 import type { KeyspaceId, NodeId, ReplicaId, ShardId } from '../../../base/ids.ts'
 import { KEY_BYTES_MAX } from '../../../base/size-limits.ts'
 import { featuresAt, RELEASE, type Release } from '../../../base/release.ts'
+import { companionOf, ownerOf } from '../../../model/receipts.ts'
 import type { RequestContext, KeyspaceRef } from '../../../net/wire/request-context.ts'
 import { recoveryEpochOf } from '../../../placement/state/recovery-epoch.ts'
 import type { Keyspace } from '../../../placement/state/keyspaces.ts'
@@ -131,7 +132,8 @@ export class ClusterState implements RequestContext {
 
   /** The keyspace's name, for messages; empty if it was dropped. */
   keyspaceName(id: KeyspaceId): string {
-    for (const keyspace of this.view.keyspaces()) if (keyspace.id === id) return keyspace.name
+    for (const keyspace of this.view.keyspaces())
+      if (keyspace.id === ownerOf(id)) return keyspace.name
     return ''
   }
 
@@ -152,7 +154,10 @@ export class ClusterState implements RequestContext {
       const { id, name, partition, policy, retentionMs } = keyspace
       const full = fullnessOf(keyspace)
       const retentionMicros = retentionMs * 1000
-      rules.set(id, { id, partition, policy, retentionMicros, full, ...readability(keyspace) })
+      const shared = { partition, policy, retentionMicros, ...readability(keyspace) }
+      rules.set(id, { id, ...shared, full })
+      // A quota never refuses a receipt.
+      rules.set(companionOf(id), { id: companionOf(id), ...shared, full: undefined })
       if (keyspace.hidden !== undefined) continue
       this.byName.set(name, { id, partition, collections: keyspace.collections })
       this.rulesVersion = Math.max(this.rulesVersion, keyspace.rulesVersion ?? 0)
@@ -177,7 +182,7 @@ export class ClusterState implements RequestContext {
       listsChanges: hasFeature(this.view, 'changeIndex'),
       reservationMaxMs: this.view.settings.reservationMaxMs,
       keyspaces,
-      wasDropped: (id) => this.view.isDropped(id),
+      wasDropped: (id) => this.view.isDropped(ownerOf(id)),
     }
   }
 }

@@ -12,6 +12,7 @@
  */
 import { ByteReader, ByteWriter } from '../../../base/bytes.ts'
 import type { Key, KeyspaceId } from '../../../base/ids.ts'
+import { isCompanion } from '../../../model/receipts.ts'
 import { tokenOf, type PartitionRule } from '../../../model/token.ts'
 import type { HeadFields, IndexWriter } from '../../../shard/rows/index-writer.ts'
 import { DenseRanges } from '../../../shard/reads/dense-ranges.ts'
@@ -93,9 +94,9 @@ export class KeyIndex extends LocalIndex implements IndexWriter {
     return [this, ...this.fields.all()]
   }
 
-  /** Under the rule `all`, the heads themselves are in key order. */
+  /** Under the rule `all`, the heads themselves are in key order. No read lists receipts. */
   covers(keyspace: KeyspaceId): boolean {
-    return this.isEnabled && this.ruleOf(keyspace)?.kind !== 'all'
+    return this.isEnabled && this.ruleOf(keyspace)?.kind !== 'all' && !isCompanion(keyspace)
   }
 
   lists({ keyspace }: HeadPosition): boolean {

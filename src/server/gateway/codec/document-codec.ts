@@ -5,7 +5,7 @@ import { requireFeature } from '../../../base/features.ts'
 import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
 import { documentBytesMax } from '../../../base/size-limits.ts'
 import { patchOf, patchTextOf } from '../../../net/wire/patch-codec.ts'
-import type { WriteOperation } from '../../../shard/messages/command.ts'
+import type { OperationOf, WriteOperation } from '../../../shard/messages/command.ts'
 import type { DocumentEdit } from '../../../versions/edit.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import {
@@ -98,12 +98,14 @@ export function storedRulesOf(
 
 /** @throws RingKvError INVALID_ARGUMENT */
 export function decodeEditTimes(
-  { value, ownDots }: { readonly value: Value; readonly ownDots: readonly number[] },
+  { value, ownDots, offline }: OperationOf<'put'>,
   times: wire.EditTimes.$Properties,
 ): EditTimes {
   const since = times.since ?? 0
-  if (value.type !== 'json' || since === 0 || since > (ownDots.at(-1) ?? 0)) {
-    throw invalid('edit times need a document, and a `since` from 1 to the last own dot')
+  if (value.type !== 'json' || since === 0 || since > (offline?.date ?? ownDots.at(-1) ?? 0)) {
+    throw invalid(
+      'edit times need a document, and a `since` from 1 to the last own dot or the date',
+    )
   }
   const fields = (times.fields ?? []).map(({ location, theirs, mineIsLater }) => ({
     location: toUtf8(location ?? ''),

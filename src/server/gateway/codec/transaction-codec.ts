@@ -25,6 +25,7 @@ import {
   type RequestContext,
 } from '../../../net/wire/request-context.ts'
 import { decodeValueOf } from './document-codec.ts'
+import { checkOfflineWrites } from './offline-codec.ts'
 import { encodeWriteResult } from './write-codec.ts'
 import { READS, WRITES } from './operations.ts'
 import { kindOf } from '../../../net/wire/oneof.ts'
@@ -74,6 +75,8 @@ export function decodeTransact(
   let bytes = 0
   for (const compare of decoded.compares) bytes += compareBytes(compare)
   checkBytes(context, bytes, decoded.then.concat(decoded.otherwise))
+  checkOfflineWrites(decoded.then)
+  checkOfflineWrites(decoded.otherwise)
   return decoded
 }
 
@@ -103,6 +106,7 @@ export function decodeCommit(
     for (const row of range.rows) if (row.timestamp !== 0) bytes += row.key.length
   }
   checkBytes(context, bytes, decoded.writes)
+  checkOfflineWrites(decoded.writes)
   return decoded
 }
 

@@ -16,6 +16,7 @@ import { encodeOutcome } from '../../../net/wire/conflict-codec.ts'
 import { withStoredRules } from '../../common/cluster/stored-rules.ts'
 import { decodeEditTimes, decodeRules, decodeValueOf } from './document-codec.ts'
 import type { VersionedContext } from './list-codec.ts'
+import { withOffline } from './offline-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import { decodePolicy } from '../../../net/wire/policy-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
@@ -25,7 +26,6 @@ import {
   keyOf,
   keyspaceOf,
   writtenKeyOf,
-  type RequestContext,
 } from '../../../net/wire/request-context.ts'
 import { decodeScalars, encodeValue } from '../../../net/wire/value-codec.ts'
 
@@ -59,6 +59,7 @@ export function decodePut(
     policy: decodePolicy(request.onConflict),
     ifAbsent: request.ifAbsent ?? false,
   }
+  if (request.offline) put = withOffline(context, put, request.offline)
   if (request.merge?.length) put = { ...put, mergeRules: decodeRules(value, request.merge) }
   if (collections !== undefined) put = withStoredRules(put, collections)
   if (request.editTimes && hasFeature(context.view, 'fieldMerges')) {
@@ -69,7 +70,7 @@ export function decodePut(
   if (problem !== undefined) throw invalid(problem)
   const ttlMicros = request.ttlMicros ?? 0
   if (request.keepExpiry !== true) return ttlMicros === 0 ? put : withTtl(context, put, ttlMicros)
-  if (ttlMicros !== 0 || put.ownDots.length === 0) {
+  if (ttlMicros !== 0 || (put.ownDots.length === 0 && !put.offline)) {
     throw invalid('only an offline edit (with own dots) without a TTL can keep the expiry')
   }
   return hasFeature(context.view, 'relativeTtls') ? { ...put, keepExpiry: true } : put
@@ -80,7 +81,7 @@ function withOfflineTimes(
   put: Put,
   { deletedAt, examinedAt }: wire.PutRequest.$Properties,
 ): Put {
-  if (put.ownDots.length === 0 || (deletedAt ?? 0) > put.ownDots.at(-1)!) {
+  if ((put.ownDots.length === 0 && !put.offline) || (deletedAt ?? 0) > (put.ownDots.at(-1) ?? 0)) {
     throw invalid('deleted_at and examined_at need own dots, and deleted_at is at most the last')
   }
   if (!hasFeature(view, 'actualDeletions')) return put
@@ -93,6 +94,7 @@ function withOfflineTimes(
 
 /** An older cluster falls back on the absolute expiry that the client computed. */
 function withTtl({ view }: VersionedContext, put: Put, ttlMicros: number): Put {
+  if (put.offline) throw invalid('an offline write has an expiry instead of a TTL')
   if (hasFeature(view, 'relativeTtls')) return { ...put, expiry: timestamp(0), ttlMicros }
   if (put.expiry === 0) requireFeature(view, 'relativeTtls', 'ttl_micros without an expiry')
   return put
@@ -100,17 +102,18 @@ function withTtl({ view }: VersionedContext, put: Put, ttlMicros: number): Put {
 
 /** @throws RingKvError */
 export function decodeDelete(
-  context: RequestContext,
+  context: VersionedContext,
   request: wire.DeleteRequest.$Properties,
 ): WriteOperation {
-  return {
+  const write = {
     op: 'delete',
     keyspace: keyspaceOf(context, request.keyspace).id,
     key: keyOf(context, request.key),
     context: bytesOf(request.context),
     ownDots: decodeOwnDots(request.ownDots),
     policy: decodePolicy(request.onConflict),
-  }
+  } as const
+  return request.offline ? withOffline(context, write, request.offline) : write
 }
 
 /** @throws RingKvError */

@@ -10,6 +10,7 @@
 import { operationKey, timestamp, type OperationId, type Timestamp } from '../../../base/ids.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
+import { isBlind } from '../../../shard/evaluation/operations.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import { conflictRejection } from '../../../shard/evaluation/conflict-rejection.ts'
 import type { RejectedWrite } from '../../../txn/types.ts'
@@ -115,6 +116,5 @@ function lookUpConflict(
 
 function mayConflict(write: WriteOperation): boolean {
   if (write.op !== 'put' && write.op !== 'delete') return false
-  const hasContext = write.context.length > 0 || write.ownDots.length > 0
-  return hasContext || (write.op === 'put' && write.ifAbsent)
+  return !isBlind(write) || (write.op === 'put' && write.ifAbsent)
 }

@@ -93,6 +93,7 @@ export class GatewayWrites {
         if (--pending === 0) respond()
       }
       try {
+        if (put.offline) throw invalid('a batch cannot have an offline write')
         const operation = decodePut(context.cluster, put)
         const content = { kind: 'write', write: operation } as const
         const writeIdentity = context.identify(from, put.header, put.actor, [operation], content)

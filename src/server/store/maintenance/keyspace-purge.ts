@@ -10,6 +10,7 @@
  */
 import { hasFeature } from '../../../base/features.ts'
 import { keyspaceId, type KeyspaceId } from '../../../base/ids.ts'
+import { ownerOf } from '../../../model/receipts.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import { protects } from '../../../placement/state/protected-timestamps.ts'
 import type { Command } from '../../../shard/messages/command.ts'
@@ -48,7 +49,7 @@ export class KeyspacePurge {
 
   private droppedIn({ machine }: KvReplica): KeyspaceId | undefined {
     for (const keyspace of machine.keyspaces()) {
-      if (this.isPurgeable(keyspace)) return keyspace
+      if (this.isPurgeable(ownerOf(keyspace))) return ownerOf(keyspace)
     }
     if (!hasFeature(this.view, 'pairedContexts')) return undefined
     return [...machine.conflictsDue.keys()].find((keyspace) => this.isPurgeable(keyspace))

@@ -29,6 +29,7 @@ import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
 import { rulesOf } from '../../../versions/evaluation-rules.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
+import { ownerOf } from '../../../model/receipts.ts'
 
 /**
  * A GC point advances by at least 1/`STEPS_PER_RETENTION` of the retention, clamped to the bounds
@@ -146,7 +147,7 @@ export class GcPoints {
     if (rules === undefined || rules.readableFrom === Infinity) return timestamp(0)
     let point = Math.min(now, knownUpTo) - rules.retentionMicros
     for (const protection of this.options.protectedTimestamps()) {
-      const applies = protects(protection, keyspace)
+      const applies = protects(protection, ownerOf(keyspace))
       if (applies && protection.expiresAt + this.marginMicros > now)
         point = Math.min(point, protection.readAt)
     }

@@ -3,6 +3,7 @@
  * finding hot keys. Every request costs one increment; only sampled requests are examined.
  */
 import type { KeyRef, ShardId } from '../../../base/ids.ts'
+import { isCompanion } from '../../../model/receipts.ts'
 import { tokenOf } from '../../../model/token.ts'
 import type { LoadSample } from '../../../placement/scheduler/load-middle.ts'
 import type { CommandVisitor } from '../../../shard/commands/definition.ts'
@@ -23,7 +24,7 @@ class FirstKeys implements CommandVisitor {
 
   read(ref: KeyRef): void {
     const { found } = this
-    if (found.length === KEYS_PER_SAMPLE_MAX) return
+    if (found.length === KEYS_PER_SAMPLE_MAX || isCompanion(ref.keyspace)) return
     if (!found.some(({ keyspace, key }) => key === ref.key && keyspace === ref.keyspace))
       found.push(ref)
   }
@@ -82,7 +83,7 @@ export class LoadMeter {
 
   read(read: Read): void {
     if (++this.count < this.nextSampleAt) return
-    const refs = firstKeysOf(read)
+    const refs = firstKeysOf(read).filter(({ keyspace }) => !isCompanion(keyspace))
     const partition = partitionTokenOf(read)
     this.countKeys(refs)
     if (refs.length === 0 && read.kind !== 'scan' && read.kind !== 'ordered') return
@@ -91,7 +92,7 @@ export class LoadMeter {
 
   lockWait(ref: KeyRef): void {
     this.lockWaits++
-    this.hotKeys.countsOf(this.shard, ref).lockWaits++
+    if (!isCompanion(ref.keyspace)) this.hotKeys.countsOf(this.shard, ref).lockWaits++
   }
 
   conflict(ref: KeyRef): void {
