@@ -4,9 +4,9 @@
  * only when several nodes move at once. It runs rarely while a majority is reachable.
  */
 import type { Contacts } from '../../../base/contacts.ts'
-import { FatalError } from '../../../base/errors.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import { RejectedByPeer, type Transport } from '../../../net/peer/transport.ts'
+import type { NodeEnvironment } from '../context/environment.ts'
 import type { AddressBook } from './address-book.ts'
 
 /** Seconds between two exchanges while a majority is reachable. */
@@ -17,7 +17,7 @@ const SLOW_INTERVAL_S = 30
  */
 const STARTUP_S = 30
 
-export interface PeerDiscoveryOptions {
+export interface PeerDiscoveryOptions extends Pick<NodeEnvironment, 'log'> {
   /** This node's advertised address. */
   readonly address: string
   /** Seed addresses from the configuration. */
@@ -30,7 +30,6 @@ export interface PeerDiscoveryOptions {
   readonly addressBook: AddressBook
   readonly transport: Pick<Transport, 'exchangeContacts'>
   readonly peers: { readonly nodes: ReadonlySet<NodeId>; isReachable(peer: NodeId): boolean }
-  readonly fatal: (error: FatalError) => void
 }
 
 export class PeerDiscovery {
@@ -38,6 +37,8 @@ export class PeerDiscovery {
   private seconds = 0
   private position = 0
   private isInFlight = false
+  /** The seeds at which a node of another cluster has been reported. */
+  private readonly foreignSeeds = new Set<string>()
 
   constructor(options: PeerDiscoveryOptions) {
     this.options = options
@@ -54,7 +55,7 @@ export class PeerDiscovery {
     if (this.seconds > STARTUP_S && hasMajority && this.seconds % SLOW_INTERVAL_S !== 0) return
     const addresses = this.addresses()
     const address = addresses[this.position++ % addresses.length]
-    if (address !== undefined && !this.isInFlight) void this.exchange(address, reachableCount === 0)
+    if (address !== undefined && !this.isInFlight) void this.exchange(address)
   }
 
   private addresses(): readonly string[] {
@@ -67,17 +68,24 @@ export class PeerDiscovery {
     )
   }
 
-  private async exchange(address: string, isAlone: boolean): Promise<void> {
-    const { addressBook, transport, seeds, fatal } = this.options
+  private async exchange(address: string): Promise<void> {
+    const { addressBook, transport, seeds, log } = this.options
     this.isInFlight = true
     try {
       addressBook.learn(await transport.exchangeContacts(address, addressBook.contacts))
+      this.foreignSeeds.delete(address)
     } catch (error) {
-      // Either no node is there, or a node of another cluster has taken over the address.
+      // Either no node is there, or a node of another cluster has taken over the address. The peers
+      // may still return at any address, so the search goes on.
       const isForeign = error instanceof RejectedByPeer && !error.isRevoked
-      if (isAlone && seeds.includes(address) && isForeign) {
-        const advice = 'correct the join setting, or use another data directory'
-        fatal(new FatalError('cluster-foreign', `${address}: ${error.message}; ${advice}`))
+      if (isForeign && seeds.includes(address) && !this.foreignSeeds.has(address)) {
+        this.foreignSeeds.add(address)
+        const fields = { address, reason: error.message }
+        log(
+          'warn',
+          'a seed rejects this node: check the join setting and the data directory',
+          fields,
+        )
       }
     }
     this.isInFlight = false
