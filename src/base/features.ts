@@ -104,6 +104,9 @@ export const FEATURES = {
   pairedContexts: applied(15, 'contexts that vouch only for a value that their holder knows'),
   droppedUsers: gated(15, "refusing a dropped user's certificates for the next user of that name"),
   offlineReceipts: applied(15, 'receipts of offline edits'),
+  namedCoordinators: gated(15, 'recovering the transactions of a failed node without a delay'),
+  sharedMachines: gated(15, 'initial shards that avoid unlabeled nodes of one machine'),
+  keptOutcomes: applied(15, 'keeping an unknown outcome without the later ones of its client'),
 }
 
 export type Feature = keyof typeof FEATURES

@@ -11,7 +11,12 @@
  *   far as the limits allow. With equal domains that is the mean. With unequal ones (three zones,
  *   one of them a single node) the limits take precedence and the targets differ accordingly, so
  *   that balancing never pursues an impossible distribution.
+ *
+ * Nodes without a `host` label may still show by their addresses that they share a *machine*. The
+ * machines are then one more level, the narrowest. It is only a preference, so its limit is the
+ * smallest that costs no replica.
  */
+import { hostOfAddress } from '../../base/address.ts'
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
@@ -23,15 +28,24 @@ export interface PlacementNode {
   readonly labels: Readonly<Record<string, string>>
   /** Relative weight, > 0; 1 is an ordinary node. */
   readonly capacity: number
+  /** Absent = the node's machine is unknown. */
+  readonly addresses?: { readonly rpc: string }
 }
 
 /** The failure domains of a list of nodes. Methods refer to a node by its index in that list. */
 export class FailureDomains {
   /** Maximum replicas of one shard per domain, by level, widest first. */
-  readonly limits: readonly number[]
+  readonly limits: number[]
+  /** The number of levels that labels define. A further one is that of the machines. */
+  readonly labeledLevels: number
   /** By level: the domain number of each node. */
-  private readonly domains: readonly Int32Array[]
+  private readonly domains: Int32Array[]
   private readonly capacities: readonly number[]
+  /**
+   * By node: the level from which the rule gives it domains of its own, for lack of labels. Its
+   * machine is then wider than those. Empty without a rule, or without a level of machines.
+   */
+  private unlabeledFrom: readonly number[] = []
 
   /** @param replicas the replication factor; with fewer nodes, each node holds one replica */
   constructor(nodes: readonly PlacementNode[], replicas: number, rule?: DomainRule) {
@@ -42,14 +56,18 @@ export class FailureDomains {
         Int32Array.from(nodes, ({ id }) => domains.get(id)!),
       )
       this.limits = levels.map(({ limit }) => limit)
-      return
+    } else {
+      const used = FAILURE_DOMAIN_LABELS.filter((label) =>
+        nodes.some(({ labels }) => label in labels),
+      )
+      this.domains = used.map((_, level) =>
+        domainNumbers(nodes, (node) => pathOf(node, used.slice(0, level + 1))),
+      )
+      const wanted = Math.min(replicas, nodes.length)
+      this.limits = this.domains.map((numbers) => smallestLimit(numbers, wanted))
     }
-    const used = FAILURE_DOMAIN_LABELS.filter((label) =>
-      nodes.some(({ labels }) => label in labels),
-    )
-    this.domains = used.map((_, level) => domainNumbers(nodes, used.slice(0, level + 1)))
-    const wanted = Math.min(replicas, nodes.length)
-    this.limits = this.domains.map((numbers) => smallestLimit(numbers, wanted))
+    this.labeledLevels = this.limits.length
+    this.addMachines(nodes, replicas, rule)
   }
 
   /**
@@ -87,8 +105,8 @@ export class FailureDomains {
   /** All nodes, in an order in which those of each domain are adjacent. */
   inDomainOrder(): number[] {
     const differ = (a: number, b: number): number => {
-      const numbers = this.domains.find((level) => level[a] !== level[b])
-      return numbers === undefined ? a - b : numbers[a]! - numbers[b]!
+      const level = this.domains.findIndex((_, at) => this.groupOf(a, at) !== this.groupOf(b, at))
+      return level < 0 ? a - b : this.groupOf(a, level) - this.groupOf(b, level)
     }
     return Array.from(this.capacities.keys()).sort(differ)
   }
@@ -101,6 +119,48 @@ export class FailureDomains {
     const total = Math.min(shards * replicas, this.maxReplicasIn(all, 0, shards))
     this.spread(all, 0, total, shards, targets)
     return targets
+  }
+
+  /** Adds the level of machines, if it restricts any placement. */
+  private addMachines(nodes: readonly PlacementNode[], replicas: number, rule?: DomainRule): void {
+    const hosts = nodes.map(
+      ({ addresses }) => addresses && hostOfAddress(addresses.rpc).toLowerCase(),
+    )
+    if (new Set(hosts).size <= 1) return
+    const machines = domainNumbers(nodes, (node, at) =>
+      'host' in node.labels || hosts[at] === undefined
+        ? [node.id]
+        : [hosts[at], ...pathOf(node, FAILURE_DOMAIN_LABELS)],
+    )
+    if (new Set(machines).size === nodes.length) return
+    const { domains, limits, labeledLevels: level } = this
+    const all = [...nodes.keys()]
+    const room = (members: readonly number[]): number =>
+      Math.min(replicas, this.maxReplicasIn(members, 0, 1))
+    const byMachine = new Map<number, number[]>()
+    for (const node of all) addTo(byMachine, machines[node]!, node)
+    const mostOnOne = Math.max(...[...byMachine.values()].map(room))
+    const wanted = room(all)
+    this.unlabeledFrom = nodes.map(({ labels }) =>
+      rule ? rule.levels.findLastIndex(({ label }) => label in labels) + 1 : level,
+    )
+    domains.push(machines)
+    for (limits[level] = 1; limits[level] < mostOnOne; limits[level]++)
+      if (room(all) === wanted) return
+    domains.pop()
+    limits.pop()
+    this.unlabeledFrom = []
+  }
+
+  private isUnlabeled(node: number, level: number): boolean {
+    return level < this.labeledLevels && level >= (this.unlabeledFrom[node] ?? Infinity)
+  }
+
+  /** Like `domainOf`, but the nodes of a machine are together at every level. */
+  private groupOf(node: number, level: number): number {
+    return this.isUnlabeled(node, level)
+      ? -1 - this.domainOf(node, this.labeledLevels)
+      : this.domainOf(node, level)
   }
 
   private spread(
@@ -127,7 +187,8 @@ export class FailureDomains {
    * subdomains.
    */
   private maxReplicasIn(nodes: readonly number[], level: number, shards: number): number {
-    const limit = level === 0 ? Infinity : this.limits[level - 1]!
+    const limit =
+      level === 0 || this.isUnlabeled(nodes[0]!, level - 1) ? Infinity : this.limits[level - 1]!
     if (level > this.domains.length) return shards
     const parts = this.groups(nodes, level)
     const capacity = parts.reduce(
@@ -141,20 +202,27 @@ export class FailureDomains {
    * Partitions a domain into its subdomains of `level`, or into single nodes below the last level.
    */
   private groups(nodes: readonly number[], level: number): number[][] {
-    const numbers = this.domains[level]
-    if (numbers === undefined) return nodes.map((node) => [node])
+    if (level >= this.domains.length) return nodes.map((node) => [node])
     const groups = new Map<number, number[]>()
     for (const node of nodes) {
-      addTo(groups, numbers[node]!, node)
+      addTo(groups, this.groupOf(node, level), node)
     }
     return [...groups.values()]
   }
 }
 
-function domainNumbers(nodes: readonly PlacementNode[], labels: readonly string[]): Int32Array {
+function pathOf(node: PlacementNode, labels: readonly string[]): string[] {
+  return labels.map((label) => node.labels[label] ?? '')
+}
+
+/** Nodes with equal names get the same number. */
+function domainNumbers(
+  nodes: readonly PlacementNode[],
+  nameOf: (node: PlacementNode, index: number) => readonly unknown[],
+): Int32Array {
   const numberOfPath = new Map<string, number>()
-  return Int32Array.from(nodes, (node) => {
-    const path = JSON.stringify(labels.map((label) => node.labels[label] ?? ''))
+  return Int32Array.from(nodes, (node, index) => {
+    const path = JSON.stringify(nameOf(node, index))
     const known = numberOfPath.get(path)
     if (known !== undefined) return known
     numberOfPath.set(path, numberOfPath.size)

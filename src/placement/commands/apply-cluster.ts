@@ -1,5 +1,5 @@
 /** Applies cluster-wide commands: bootstrap, creation of the initial shards, and settings. */
-import { FEATURES } from '../../base/features.ts'
+import { FEATURES, hasFeature } from '../../base/features.ts'
 import { replicaId, shardId, TOKEN_END } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { InitialMember, Command } from './command.ts'
@@ -76,7 +76,11 @@ export function createInitialShards(
     Math.floor((index * TOKEN_END) / initialShards),
   )
   const rule = enforcedRule(view, cluster.replicas)
-  const placement = place(starts, nodes, cluster.replicas, rule)
+  // Older releases, and replays of their logs, place without regard to the addresses.
+  const known = hasFeature(view, 'sharedMachines')
+    ? nodes
+    : nodes.map(({ id, labels, capacity }) => ({ id, labels, capacity }))
+  const placement = place(starts, known, cluster.replicas, rule)
   const first = state.next.shard
   const descriptors = placement.map((preferred, index): Descriptor => ({
     shard: shardId(first + index),

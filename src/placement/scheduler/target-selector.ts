@@ -2,7 +2,8 @@
  * Selects the node for a new replica: the least loaded host, relative to its share, that the
  * failure domains allow. The enforced rule is never relaxed. Without one, a level is relaxed,
  * narrowest first, only if no host at all satisfies it. It is never relaxed because the suitable
- * hosts are full or busy, since a misplaced replica would have to move again.
+ * hosts are full or busy, since a misplaced replica would have to move again. Only the level of
+ * machines, which no administrator has asked for, never delays a replica.
  *
  * While the scatter width is bounded, a host that already shares shards with the remaining replicas
  * is preferred, as long as the replica does not overload it.
@@ -94,7 +95,7 @@ export class TargetSelector {
     const { list, domains, rule } = this.hosts
     const { bytes = 0, refused = [] } = policy
     const indexes = this.indexesOf(staying)
-    const least = policy.strict || rule !== undefined ? domains.limits.length : 0
+    const least = policy.strict ? domains.limits.length : rule ? domains.labeledLevels : 0
     for (let levels = domains.limits.length; levels >= least; levels--) {
       const suitable: number[] = []
       let closed = -1
@@ -109,6 +110,7 @@ export class TargetSelector {
         else small = index
       }
       if (suitable.length > 0) return this.chooseAmong(suitable, indexes, policy)
+      if (levels > Math.max(least, domains.labeledLevels)) continue
       if (small >= 0) return { kind: 'no-space', node: list[small]!.id }
       if (closed >= 0) return { kind: 'none', domain: domainOf(list[closed]!.labels) }
     }
@@ -167,7 +169,7 @@ export class TargetSelector {
       return level && { code: 'SHARED_DOMAIN', detail: level.label }
     }
     const indexes = this.indexesOf(staying)
-    for (let levels = domains.limits.length; levels >= 0; levels--) {
+    for (let levels = domains.labeledLevels; levels >= 0; levels--) {
       if (domains.allows(indexes, -1, index, levels)) return undefined
       // A narrower level is enforced only if some host satisfies it.
       const better = list.find((_, other) => domains.allows(indexes, -1, other, levels))

@@ -1,5 +1,6 @@
 /** The failure-domain rule in a cluster of three hosts with two nodes each. */
 import assert from 'node:assert/strict'
+import { FEATURES } from '../../../src/base/features.ts'
 import { problemsOf } from '../../../src/doctor/status-problems.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import type { Descriptor } from '../../../src/shard/descriptor.ts'
@@ -125,5 +126,71 @@ describe('a cluster of three hosts with two nodes each', () => {
     await assert.rejects(allowSharing(1), /requires cluster version 5/)
     const request = new wire.SetReplicasRequest({ replicas: 1, lower: true })
     await assert.rejects(admin.call('SetReplicas', request), /requires cluster version 5/)
+  })
+})
+
+describe('nodes without labels on shared machines', () => {
+  let cluster: RigCluster
+  /** The machine of each node. */
+  let layout: string
+
+  async function start(machines: string, options: Partial<RigOptions> = {}): Promise<void> {
+    const settings = { initialShards: 6, nodeDownAfter: DOWN_AFTER_MS, memory: '2GiB' }
+    layout = machines
+    const hosts = (node: number): string => `127.0.0.${'abc'.indexOf(machines[node - 1]!) + 1}`
+    cluster = await RigCluster.started({ nodes: machines.length, settings, hosts, ...options })
+  }
+
+  afterEach(() => cluster.assertHealthy())
+
+  const machinesOf = ({ replicas }: Descriptor): string =>
+    replicas
+      .map(({ node }) => layout[node - 1])
+      .sort()
+      .join('')
+  const shards = (): Descriptor[] => [...cluster.running[0]!.node.cluster.view.shards.descriptors()]
+
+  const hasMoved = ({ epoch }: Descriptor): boolean => epoch.config > 1
+
+  async function spreadOver(machines: string): Promise<void> {
+    const pattern = new RegExp(`^(${machines})$`)
+    const isSpread = (each: Descriptor) => each.settled && pattern.test(machinesOf(each))
+    await cluster.time.until(() => shards().every(isSpread), `replicas on ${machines}`, 90_000)
+  }
+
+  it('start on distinct machines, share one while another is down, and separate again', async () => {
+    await start('ababcc')
+    assert.deepEqual(shards().map(machinesOf), Array(6).fill('abc'))
+    assert(!shards().some(hasMoved))
+    for (const node of [5, 6]) cluster.crash(node)
+    await spreadOver('aab|abb')
+    for (const node of [5, 6]) await cluster.start(node)
+    await spreadOver('abc')
+  })
+
+  it('keep three replicas on two machines, and the placement group survives one of three', async () => {
+    await start('aaab')
+    assert.deepEqual(shards().map(machinesOf), Array(6).fill('aab'))
+    await start('aaabbc')
+    const group = () => cluster.node(6).node.cluster.view.placement!
+    await cluster.time.until(() => machinesOf(group()) === 'aabbc', 'the group spread', 90_000)
+  })
+
+  it('share a machine for a repair if the other one has no room', async () => {
+    const settings = { initialShards: 6, nodeDownAfter: DOWN_AFTER_MS, diskReserve: 2 ** 22 }
+    await start('aabbcc', { settings })
+    cluster.node(6).leaveFree(0.9 * settings.diskReserve)
+    await cluster.time.pass(3_000)
+    cluster.crash(5)
+    const isRepaired = ({ settled, replicas }: Descriptor): boolean =>
+      settled && replicas.length === 3 && replicas.every(({ node }) => node !== 5)
+    await cluster.time.until(() => shards().every(isRepaired), 'the repairs', 90_000)
+    assert(shards().some((each) => !machinesOf(each).includes('c')))
+  })
+
+  it('are separated if an older release has placed them together', async () => {
+    await start('ababcc', { release: releaseAt(FEATURES.sharedMachines.since - 1) })
+    await spreadOver('abc')
+    assert(shards().some(hasMoved))
   })
 })

@@ -36,6 +36,8 @@ export interface RigOptions {
   readonly release?: Release
   /** The `labels` setting of each initial member. Default: no labels. */
   readonly labels?: ((node: number) => string) | undefined
+  /** The advertised host of each initial member. Default: the same one. */
+  readonly hosts?: (node: number) => string
   /** The gets per second that saturate a node, including one that joins later. */
   readonly cpuCapacity?: number
   /** Whether `started` calls `spreadLeaders`, for a test that needs leaders on several nodes. */
@@ -60,9 +62,10 @@ export class RigCluster {
     this.settings = settings
     this.cpuCapacity = options.cpuCapacity ?? CPU_CAPACITY
     const ids = Array.from({ length: nodes }, (_, i) => i + 1)
+    const members = membersOf(ids, undefined, options.hosts)
     this.nodes = ids.map((id) => {
       const own = labels === undefined ? settings : { ...settings, labels: labels(id) }
-      const config = configOf(id, membersOf(ids), own)
+      const config = configOf(id, members, own)
       const node = this.newNode(config)
       node.release = release
       return node
@@ -271,8 +274,12 @@ export function keysOfShards(cluster: RigCluster, prefix = 'key'): ReadonlyMap<S
 }
 
 /** Addresses by node id; by default those used at bootstrap. */
-export function membersOf(ids: readonly number[], basePort = 7400): ReadonlyMap<number, string> {
-  return new Map(ids.map((id) => [id, `127.0.0.1:${basePort + id}`]))
+export function membersOf(
+  ids: readonly number[],
+  basePort = 7400,
+  hostOf = (_node: number) => '127.0.0.1',
+): ReadonlyMap<number, string> {
+  return new Map(ids.map((id) => [id, `${hostOf(id)}:${basePort + id}`]))
 }
 
 const COMMON = {
