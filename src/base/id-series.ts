@@ -63,6 +63,12 @@ export class IdSeries {
     return sequence
   }
 
+  /** Whether an issued sequence is not acknowledged. */
+  isOpen(sequence: number): boolean {
+    const { lowWater, acknowledgedFlags: flags } = this
+    return sequence >= lowWater && flags[sequence & (flags.length - 1)] === 0
+  }
+
   /** Records that the outcome of `sequence` was seen. Idempotent. */
   acknowledge(sequence: number): void {
     if (sequence < this.low || sequence >= this.next) return

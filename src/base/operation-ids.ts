@@ -7,6 +7,10 @@
  * outcome tables, and they would reject all clients' writes. A client therefore has several
  * _series_ of ids, each with its own client id and low-water mark. New ids come from the first
  * series that is not stalled.
+ *
+ * Each stalled series costs the shards memory, so that does not suffice if unknown outcomes never
+ * stop, as in a server whose users abort their requests. The client then asks the shards to _keep_
+ * those outcomes whatever the mark, and acknowledges the ids.
  */
 import { assert } from './assert.ts'
 import type { Clock } from './clock.ts'
@@ -31,6 +35,10 @@ export const SERIES_MAX = 256
  * another client id.
  */
 const IDS_PER_CHOICE = 64
+/** With this many stalled series, the shards are asked to keep the unknown outcomes. */
+const STALLED_MAX = 4
+/** Maximum number of such requests in flight. */
+const KEEPS_MAX = 128
 
 /**
  * The maximum `timeoutMs` of a write. A longer one would need an id that exceeds the maximum
@@ -46,6 +54,9 @@ export interface SentId {
   readonly expiry: number
 }
 
+/** Asks the shards of an operation to keep its outcome, and reports whether they do. */
+export type Keep = (done: (isKept: boolean) => void) => void
+
 export class OperationIds {
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly clusterTime: () => number
@@ -53,6 +64,10 @@ export class OperationIds {
   private readonly all: IdSeries[]
   private current: IdSeries
   private minted = 0
+  /** The unknown outcomes that the shards have not been asked to keep, oldest first. */
+  private readonly unkept = new Map<SentId, Keep>()
+  private keeping = 0
+  private isStartingKeeps = false
 
   /** @param clusterTime returns the current cluster time as a timestamp */
   constructor(client: Uint8Array, clock: Pick<Clock, 'monotonicMs'>, clusterTime: () => number) {
@@ -96,13 +111,40 @@ export class OperationIds {
     this.seriesOf(id).acknowledge(id.sequence)
   }
 
-  /** Records that the outcome is unknown. The id stays open until it is acknowledged or expires. */
-  markUnknown(id: SentId): void {
+  /**
+   * Records that the outcome is unknown. The id stays open until it is acknowledged, is kept or
+   * expires.
+   */
+  markUnknown(id: SentId, keep: Keep): void {
     this.seriesOf(id).markUnknown(this.operationId(id))
+    for (const [oldest] of this.unkept) {
+      if (this.seriesOf(oldest).isOpen(oldest.sequence)) break
+      this.unkept.delete(oldest)
+    }
+    this.unkept.set(id, keep)
+    if (this.all.indexOf(this.current) >= STALLED_MAX) this.startKeeps()
   }
 
   operationId(id: SentId): OperationId {
     return { client: this.seriesOf(id).client, sequence: id.sequence, expiry: timestamp(id.expiry) }
+  }
+
+  /** An id that could not be kept stays open. */
+  private startKeeps(): void {
+    if (this.isStartingKeeps) return
+    this.isStartingKeeps = true
+    for (const [id, keep] of this.unkept) {
+      if (this.keeping >= KEEPS_MAX) break
+      this.unkept.delete(id)
+      if (!this.seriesOf(id).isOpen(id.sequence)) continue
+      this.keeping++
+      keep((isKept) => {
+        this.keeping--
+        if (isKept) this.acknowledge(id)
+        this.startKeeps()
+      })
+    }
+    this.isStartingKeeps = false
   }
 
   private seriesOf({ client }: SentId): IdSeries {

@@ -7,6 +7,7 @@ import type {
   Key,
   KeyRef,
   KeyspaceId,
+  NodeId,
   OperationId,
   ShardId,
   Timestamp,
@@ -147,11 +148,29 @@ export function withFacts<Target extends object>(
   return target
 }
 
+/** The process that coordinates a transaction. A restart of its node ends it. */
+export interface CoordinatorId {
+  readonly node: NodeId
+  readonly bootCounter: number
+}
+
+/** Adds the coordinator, if there is one, to a new command or record. */
+export function withCoordinator<Target extends object>(
+  target: Target,
+  coordinator: CoordinatorId | undefined,
+): Target {
+  if (coordinator !== undefined)
+    (target as { coordinator?: CoordinatorId }).coordinator = coordinator
+  return target
+}
+
 /** A participant's yes vote, which stays durable until the outcome is known. */
 export interface PrepareRecord extends RequestFacts {
   readonly id: OperationId
   /** Start of the transaction's first attempt. The older (smaller) age wins in wait-die. */
   readonly age: Timestamp
+  /** It only decides when recovery starts. Absent before cluster version 15. */
+  readonly coordinator?: CoordinatorId | undefined
   readonly participants: readonly Participant[]
   /** Which branch of a one-shot transaction this is; true for other transactions. */
   readonly succeeded: boolean

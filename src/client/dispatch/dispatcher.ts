@@ -12,8 +12,8 @@ import { assert } from '../../base/assert.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { rejectionError, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import { FEATURES } from '../../base/features.ts'
-import { keyBytes } from '../../base/ids.ts'
-import { OperationIds } from '../../base/operation-ids.ts'
+import { keyBytes, keyOfBytes } from '../../base/ids.ts'
+import { OperationIds, type Keep, type SentId } from '../../base/operation-ids.ts'
 import type { Random } from '../../base/random.ts'
 import { backoffMs } from '../../base/backoff.ts'
 import {
@@ -31,6 +31,7 @@ import {
   decodeError,
   outcomeUnknown,
   retryAfterMs,
+  type OperationKey,
   type RetryAfterDetails,
 } from '../wire/errors.ts'
 import { CallQueues } from './call-queues.ts'
@@ -51,6 +52,8 @@ const RETRY_MAX_MS = 400
 const RESPONSE_MARGIN_MS = 50
 /** The retry delay to suggest when the client itself rejects a call for an overloaded node. */
 const TOO_BUSY: RetryAfterDetails = { retryAfterMs: 100 }
+/** The timeout of a request to keep an unknown outcome, in milliseconds. */
+const KEEP_TIMEOUT_MS = 10_000
 const CONTENDED_KEY = 'the contended key'
 /** Number of nodes that are dialed in parallel when all sessions have become unresponsive. */
 const FAILOVER_DIALS = 3
@@ -576,11 +579,35 @@ export class Dispatcher implements CallOwner {
     }
     const id = this.ids.operationId(header.id)
     const keys = call.keys ?? [{ keyspace: call.keyspace, key: keyBytes(call.key) }]
-    this.ids.markUnknown(header.id)
+    this.ids.markUnknown(header.id, this.keepOf(header.id, keys))
     const { clusterId } = this
     const { user } = this.options
     const operation = { id, keys, ...(clusterId && { clusterId }), ...(user && { user }) }
     this.finish(call, outcomeUnknown(operation, why), undefined)
+  }
+
+  private keepOf(id: SentId, keys: readonly OperationKey[]): Keep {
+    return (done) => {
+      const [first] = keys
+      if (first === undefined || this.routes.clusterVersion < FEATURES.keptOutcomes.since) {
+        done(false)
+        return
+      }
+      this.submit({
+        kind: 'read',
+        request: { acknowledge: { keep: { id, keys: [...keys] } } },
+        header: undefined,
+        keyspace: first.keyspace,
+        key: keyOfBytes(first.key),
+        keys: undefined,
+        node: undefined,
+        anyReplica: false,
+        sentBefore: false,
+        completes: true,
+        deadlineMs: this.nowMs() + KEEP_TIMEOUT_MS,
+        done: (_error, response) => done(response?.acknowledge?.kept === true),
+      })
+    }
   }
 
   private finish(

@@ -16,6 +16,7 @@ import { fenceNames } from './fence-names.ts'
 import { finishImport } from './finish-import.ts'
 import { forget } from './forget.ts'
 import { importRows } from './import-rows.ts'
+import { keep } from './keep.ts'
 import { prepare } from './prepare.ts'
 import { raiseReadBound } from './raise-read-bound.ts'
 import { resolve } from './resolve.ts'
@@ -42,6 +43,7 @@ const COMMANDS: { readonly [Kind in CommandKind]: CommandDefinition<CommandOf<Ki
   'finish-import': finishImport,
   'fence-names': fenceNames,
   acknowledge,
+  keep,
 }
 
 /** The definitions, indexed by command number. */

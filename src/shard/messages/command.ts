@@ -8,7 +8,7 @@ import type { Key, KeyspaceId, OperationId, ShardId, Timestamp, Token } from '..
 import type { PartitionRule } from '../../model/token.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import type { AbortCode } from '../../txn/abort-codes.ts'
-import type { Participant, Plan, RangeCheck, ReadCheck } from '../../txn/types.ts'
+import type { CoordinatorId, Participant, Plan, RangeCheck, ReadCheck } from '../../txn/types.ts'
 import type { Epoch, TokenRange } from '../descriptor.ts'
 import type { KeyspaceRange } from '../state/dropped-keyspaces.ts'
 import type { Pop } from '../../versions/list-access.ts'
@@ -144,6 +144,7 @@ export type Command =
   | (Identified & {
       readonly kind: 'prepare'
       readonly age: Timestamp
+      readonly coordinator?: CoordinatorId | undefined
       /**
        * Which branch of a one-shot transaction this is; true for other transactions. It is stored
        * for replies to duplicates.
@@ -246,6 +247,8 @@ export type Command =
     }
   /** Raises the low-water marks of clients that have stopped writing to this shard. */
   | { readonly kind: 'acknowledge'; readonly marks: readonly LowWaterMark[] }
+  /** Exempts an id from its client's low-water mark. */
+  | { readonly kind: 'keep'; readonly id: OperationId }
 
 /** The client has received the outcome of every sequence number below `lowWater`. */
 export interface LowWaterMark {

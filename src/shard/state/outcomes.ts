@@ -12,6 +12,9 @@
  * passed the latest expiry seen from its client. Obsolete records and marks are ignored, even if
  * they are still in memory or on disk.
  *
+ * The mark does not apply to a *kept* id. A second record, under a client id that no client can
+ * have, says so until the id expires.
+ *
  * Each applied entry has one row with the records that it created, written by the next `stage`. A
  * record that is obsolete by then is never written, and a row without records is deleted. Rows may
  * contain obsolete records, which loading skips. Only `forget` and `extend` rewrite a row, because
@@ -47,6 +50,9 @@ import {
 
 /** Starts the client id of a fence (evaluation/id-lookup.ts). Real ones are hexadecimal. */
 export const FENCE_PREFIX = '!'
+/** Starts the client id of a record that says that an id is kept. Its outcome means nothing. */
+const KEPT_PREFIX = '+'
+const KEPT: Outcome = { kind: 'rejected', code: 'RETRY', message: '' }
 /** Estimated bytes of a record, including its slots in the maps and its row. */
 const RECORD_BYTES = 260
 const CLIENT_BYTES = 500
@@ -109,6 +115,8 @@ export class OutcomeTable {
   private readonly segment: Segment
   private readonly shard: ShardId
   private readonly clients = new LazyMap<string, ClientState>()
+  /** The clients with `KEPT_PREFIX`, by their names without it. */
+  private readonly kept = new LazyMap<string, ClientState>()
   /** Rows that the next `stage` must write or delete, by log index. */
   private readonly changedRows = new HighChurnMap<number, OutcomeRow>()
   private changedClients: ClientState[] = []
@@ -159,7 +167,7 @@ export class OutcomeTable {
   /** Whether the client has acknowledged the outcome of this id with its low-water mark. */
   isAcknowledged(id: OperationId, shardTime: Timestamp): boolean {
     const client = this.clients.get(id.client)
-    return client !== undefined && id.sequence < markAt(client, shardTime)
+    return client !== undefined && this.isPassed(client, id.sequence, shardTime)
   }
 
   /** The expiry of the record or mark that covers the id's sequence number, if there is one. */
@@ -180,12 +188,22 @@ export class OutcomeTable {
     this.scheduleRowCleanup(record.row)
   }
 
+  /**
+   * Exempts the id from its client's mark, as an effect of log entry `index`. Once the mark has
+   * passed it, replicas differ in whether they still have its record, so it is too late.
+   */
+  keep(index: number, id: OperationId, shardTime: Timestamp): void {
+    if (this.isAcknowledged(id, shardTime) || this.isKept(id.client, id.sequence, shardTime)) return
+    this.record(index, { ...id, client: KEPT_PREFIX + id.client }, 0, KEPT, shardTime)
+  }
+
   /** Whether `lowWater` would raise the client's mark past its oldest record. */
   isRelievedBy(id: OperationId, lowWater: number): boolean {
     const client = this.clients.get(id.client)
     if (client === undefined || lowWater <= client.mark) return false
-    const [oldest] = client.records.keys()
-    return oldest !== undefined && oldest < lowWater
+    const kept = this.kept.get(id.client)?.records
+    for (const oldest of client.records.keys()) if (!kept?.has(oldest)) return oldest < lowWater
+    return false
   }
 
   /**
@@ -328,15 +346,24 @@ export class OutcomeTable {
       client.stored = true
       this.scheduleClientCleanup(client)
     }
-    for (const { key, value } of outcomes) {
+    const rows = outcomes.map(({ key, value }) => {
       const row = this.newRow(decodeOutcomeKey(key))
       row.stored = true
-      for (const { client: name, sequence, expiry, outcome, forgotten } of decodeOutcomes(value)) {
-        const client = this.clients.get(name) ?? this.newClient(name)
-        const id = { client: name, sequence, expiry }
-        const record = this.addRecord(row, client, id, outcome, forgotten)
-        if (this.isObsolete(record, shardTime)) this.drop(record)
+      return { row, views: decodeOutcomes(value) }
+    })
+    // Whether a record is obsolete depends on the kept ids, which are in later rows.
+    for (const isKept of [true, false]) {
+      for (const { row, views } of rows) {
+        for (const { client: name, sequence, expiry, outcome, forgotten } of views) {
+          if (name.startsWith(KEPT_PREFIX) !== isKept) continue
+          const client = this.clients.get(name) ?? this.newClient(name)
+          const id = { client: name, sequence, expiry }
+          const record = this.addRecord(row, client, id, outcome, forgotten)
+          if (this.isObsolete(record, shardTime)) this.drop(record)
+        }
       }
+    }
+    for (const { row } of rows) {
       this.scheduleRowCleanup(row)
       if (row.live === 0) this.markChanged(row)
     }
@@ -419,7 +446,17 @@ export class OutcomeTable {
 
   private isObsolete(record: OutcomeRecord, shardTime: Timestamp): boolean {
     if (record.outcome.kind === 'committed' && !record.forgotten) return false
-    return record.expiry < shardTime || record.sequence < markAt(record.client, shardTime)
+    return record.expiry < shardTime || this.isPassed(record.client, record.sequence, shardTime)
+  }
+
+  /** Whether the client's mark has passed the sequence number, and applies to it. */
+  private isPassed(client: ClientState, sequence: number, shardTime: Timestamp): boolean {
+    return sequence < markAt(client, shardTime) && !this.isKept(client.name, sequence, shardTime)
+  }
+
+  private isKept(name: string, sequence: number, shardTime: Timestamp): boolean {
+    const record = this.kept.get(name)?.records.get(sequence)
+    return record !== undefined && record.expiry >= shardTime
   }
 
   private clientOf(id: OperationId, lowWater: number, shardTime: Timestamp): ClientState {
@@ -525,6 +562,7 @@ export class OutcomeTable {
     }
     this.clients.set(name, client)
     this.mayHaveFences ||= name.startsWith(FENCE_PREFIX)
+    if (name.startsWith(KEPT_PREFIX)) this.kept.set(name.slice(1), client)
     this.estimatedBytes += CLIENT_BYTES
     return client
   }
@@ -577,6 +615,7 @@ export class OutcomeTable {
     if (this.clients.get(client.name) !== client) return true
     if (client.greatestExpiry >= shardTime || client.records.size > 0) return false
     this.clients.delete(client.name)
+    if (client.name.startsWith(KEPT_PREFIX)) this.kept.delete(client.name.slice(1))
     this.estimatedBytes -= CLIENT_BYTES
     this.markClientChanged(client)
     return true

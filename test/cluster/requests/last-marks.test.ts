@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { FEATURES } from '../../../src/base/features.ts'
 import type { Client } from '../../../src/client/api/client.ts'
-import { isOutcomeUnknown } from '../../../src/client/wire/errors.ts'
+import { isOutcomeUnknown, type UnresolvedOperation } from '../../../src/client/wire/errors.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
 import { releaseAt } from '../rig/releases.ts'
-import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
+import { keysOfShards, RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import { RigOperator } from '../rig/rig-operator.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -137,6 +137,86 @@ describe('the last low-water marks', () => {
     await store(kv)
     await cluster.waitFor(kv.close())
     assert.equal(await settled(), ROWS)
+  })
+})
+
+describe('unknown outcomes that never stop', () => {
+  afterEach(() => cluster.assertHealthy())
+
+  const [ABORTED, BETWEEN] = [40, 70]
+  /** The first four series may stay stalled, and a kept id has two records. */
+  const OUTCOMES_MAX = 5 * 2 * BETWEEN + 3 * ABORTED
+
+  /** Aborts puts and transactions of a busy client. Each is alone in writing its key. */
+  async function abortWrites(kv: Client): Promise<UnresolvedOperation[]> {
+    const doubts: UnresolvedOperation[] = []
+    for (let i = 0; i < ABORTED; i++) {
+      const caller = new AbortController()
+      const options = { signal: caller.signal }
+      const then = [`doubt ${i}`, ...keys(3)].map((key) => ({ op: 'put' as const, key, value: i }))
+      const write =
+        i % 4 === 3 ? kv.transactOnce({ then }, options) : kv.put(`doubt ${i}`, i, options)
+      const doubt = sdk.errorOf(write)
+      const others = Promise.all(keys(BETWEEN).map((key) => kv.put(`other ${key}`, i)))
+      caller.abort()
+      const error = await doubt
+      assert(isOutcomeUnknown(error))
+      doubts.push(error.details)
+      await cluster.waitFor(others)
+    }
+    return doubts
+  }
+
+  it('leave only their own outcomes, which any client can resolve after a restart', async () => {
+    await start()
+    const kv = await sdk.connect('server')
+    const doubts = await abortWrites(kv)
+    const left = await settled()
+    assert(left >= ABORTED && left <= OUTCOMES_MAX, `${left} outcomes`)
+    // The engine has the rows by then, so the restart loads them.
+    await cluster.time.pass(10_000)
+    for (const { id } of cluster.all) cluster.crash(id)
+    for (const { id } of cluster.all) await cluster.start(id)
+    await cluster.ready()
+    const other = await sdk.connect('other')
+    for (const [i, doubt] of doubts.entries()) {
+      const { timestamp } = (await cluster.waitFor(other.get(`doubt ${i}`)))!
+      assert.deepEqual(await cluster.waitFor(other.resolve(doubt)), {
+        outcome: 'committed',
+        timestamp,
+      })
+    }
+    await cluster.time.pass(75_000)
+    assert.equal(await settled(), 0)
+  })
+
+  it('leave only their own outcomes if a gateway generates the ids', async () => {
+    await start()
+    const gateway = cluster.all.find((node) => node !== cluster.leader(cluster.shards[0]!).node)!
+    const call = (body: wire.Request.$Properties) =>
+      new Promise<wire.Response.$Properties>((resolve) => {
+        const respond = (_id: number, response: wire.Response.$Properties) => resolve(response)
+        const from = { client: '', actor: '', peer: 'test', connected: true, respond }
+        const request = wire.Request.decode(encodeMessage(wire.Request, { id: 1, ...body }))
+        gateway.node.requests.gateway.request(from, request)
+      })
+    cluster.network.latencyMs = () => 5
+    const [key] = keysOfShards(cluster).values()
+    for (let i = 0; i < ABORTED; i++) {
+      const hasty = call({ put: putOf(key!), timeoutMs: 8 })
+      await cluster.waitFor(call({ batchPut: { puts: keys(BETWEEN).map(putOf) } }))
+      assert.equal((await hasty).error?.name, 'OUTCOME_UNKNOWN')
+    }
+    const left = await settled()
+    assert(left >= ABORTED && left <= OUTCOMES_MAX, `${left} outcomes`)
+  })
+
+  it('hold back the marks before the cluster version that can keep them', async () => {
+    await start({ release: releaseAt(FEATURES.keptOutcomes.since - 1) })
+    const kv = await sdk.connect('server')
+    const doubts = await abortWrites(kv)
+    assert((await settled()) > OUTCOMES_MAX)
+    assert.equal((await cluster.waitFor(kv.resolve(doubts[0]!))).outcome, 'committed')
   })
 })
 

@@ -126,6 +126,33 @@ describe('outcome table', () => {
     assert(fixture.table.isAcknowledged(operationId(1), at))
   })
 
+  it('exempts a kept id from the mark until it expires, unless the mark has passed it', () => {
+    const expiry = T0 + 5 * SECOND
+    const [passed, recorded, late, plain] = [1, 2, 3, 4].map((n) => operationId(n, expiry))
+    const fixture = new Fixture()
+    fixture.record([passed!, recorded!, plain!], applied(), 0)
+    fixture.record([operationId(5)], applied(), 2)
+    for (const id of [passed!, recorded!, late!, late!]) fixture.table.keep(100, id, at)
+    fixture.table.sweep(at)
+    fixture.record([operationId(6)], applied(), 6)
+    fixture.stage()
+    const states = (time: number): string[] =>
+      [passed!, recorded!, late!, plain!].map((id) => {
+        if (fixture.find(id, time) !== undefined) return 'recorded'
+        return fixture.table.isAcknowledged(id, timestamp(time)) ? 'acknowledged' : 'open'
+      })
+    for (const load of [() => undefined, () => fixture.reload()]) {
+      load()
+      assert.deepEqual(states(expiry), ['acknowledged', 'recorded', 'open', 'acknowledged'])
+      assert.deepEqual(states(expiry + 1), Array(4).fill('acknowledged'))
+    }
+    fixture.record([late!])
+    assert(fixture.find(late!))
+    // A higher mark would free only the newest record.
+    fixture.record([operationId(7)], applied(), 7)
+    assert(!fixture.table.isRelievedBy(operationId(9), 7))
+  })
+
   it('an expired record does not count, swept or not, loaded or not', () => {
     const expiry = T0 + 5 * SECOND
     const fixture = new Fixture()

@@ -34,6 +34,7 @@ export const COMMAND_REPLIES = {
   'fence-names': ['done'],
   collect: ['done'],
   acknowledge: ['done'],
+  keep: ['done'],
   import: ['done', 'rejected'],
   'finish-import': ['written', 'rejected'],
 } as const satisfies Partial<Record<Command['kind'], readonly CommandReply['kind'][]>>

@@ -148,7 +148,11 @@ export const REQUESTS: {
     },
   },
   // It affects only the caller's own operation ids.
-  acknowledge: { metric: 'acknowledge', firstKey: () => undefined, authorize: () => undefined },
+  acknowledge: {
+    metric: 'acknowledge',
+    firstKey: () => undefined,
+    authorize: (authorizer, { keep }) => checkOwnKeys(authorizer, keep ?? {}),
+  },
   // The handler leaves out the optional keys that may not be written, and rows that may not be
   // read.
   reserve: {

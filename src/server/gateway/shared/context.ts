@@ -5,6 +5,7 @@
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
 import type { HybridClock } from '../../../base/hybrid-clock.ts'
 import {
   keyBytes,
@@ -33,6 +34,8 @@ import { boundId } from '../access/bound-ids.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { requestHashOf, type RequestContent } from './request-hash.ts'
+import { participantsOf } from './shard-fragments.ts'
+import { runInScope } from '../../../flow/request-scope.ts'
 import { Turns } from '../../flow/scheduling/turns.ts'
 import { withPairedContexts } from './paired-contexts.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
@@ -51,7 +54,10 @@ const NO_LOCATIONS: readonly KeyLocation[] = []
 const EXPIRY_ADVICE =
   'expired values stop counting toward the quota automatically, usually within a minute or two'
 
-export interface GatewayOptions extends Pick<NodeContext, 'cluster' | 'meters' | 'pools' | 'work'> {
+export interface GatewayOptions extends Pick<
+  NodeContext,
+  'self' | 'bootCounter' | 'cluster' | 'meters' | 'pools' | 'work'
+> {
   readonly config: Pick<NodeContext['config'], 'memory'>
   readonly access: AccessControl
   readonly router: ShardRouter
@@ -207,7 +213,10 @@ export class GatewayContext {
       }
     }
     assert(from instanceof UnaryWriter, 'a write on a session has no operation id')
-    const sent = from.mint()
+    const tokens = keys.map(({ keyspace, key }) => this.tokenOf(keyspace, key))
+    const sent = from.mint((done) => {
+      runInScope(undefined, () => this.keep(id, tokens, this.deadlineOf({}), done))
+    })
     const minted = this.ids.operationId(sent)
     const id = this.storedId(from, minted)
     return {
@@ -219,6 +228,26 @@ export class GatewayContext {
       mapVersion,
       minted,
       former: NO_LOCATIONS,
+    }
+  }
+
+  /** Asks the shards of the tokens to keep the id's outcome. `done` gets whether all of them do. */
+  keep(
+    id: OperationId,
+    tokens: readonly Token[],
+    deadlineMs: number,
+    done: (isKept: boolean) => void,
+  ): void {
+    const shards = hasFeature(this.cluster.view, 'keptOutcomes')
+      ? participantsOf(this.shards, tokens)
+      : []
+    let [open, isKept] = [shards.length, true]
+    if (open === 0) done(false)
+    for (const { token } of shards) {
+      this.router.propose(token, { kind: 'keep', id }, deadlineMs, (reply) => {
+        isKept &&= !(reply instanceof RingKvError)
+        if (--open === 0) done(isKept)
+      })
     }
   }
 

@@ -4,7 +4,7 @@
  * its low-water mark. Otherwise the shards would keep each outcome for a minute, and a few large
  * batches would fill their deduplication tables.
  */
-import type { OperationIds, SentId } from '../../../base/operation-ids.ts'
+import type { Keep, OperationIds, SentId } from '../../../base/operation-ids.ts'
 import { currentScope } from '../../../flow/request-scope.ts'
 import type { Identity } from '../../../net/grpc/caller.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -15,7 +15,7 @@ export class UnaryWriter implements Requester {
   readonly actor = ''
   private readonly call: Requester
   private readonly ids: OperationIds
-  private readonly minted: SentId[] = []
+  private readonly minted: { readonly id: SentId; readonly keep: Keep }[] = []
 
   constructor(call: Requester, ids: OperationIds) {
     this.call = call
@@ -35,11 +35,11 @@ export class UnaryWriter implements Requester {
   }
 
   /** Mints an id that stays outstanding until this call responds. */
-  mint(): SentId {
+  mint(keep: Keep): SentId {
     // An id that is never released would hold back the low-water mark forever.
     if (this.minted.length === 0) currentScope()?.onFailure?.(() => this.release(true))
     const id = this.ids.mint(0)
-    this.minted.push(id)
+    this.minted.push({ id, keep })
     return id
   }
 
@@ -51,8 +51,8 @@ export class UnaryWriter implements Requester {
   }
 
   private release(isInDoubt: boolean): void {
-    for (const id of this.minted.splice(0)) {
-      if (isInDoubt) this.ids.markUnknown(id)
+    for (const { id, keep } of this.minted.splice(0)) {
+      if (isInDoubt) this.ids.markUnknown(id, keep)
       else this.ids.acknowledge(id)
     }
   }

@@ -241,7 +241,7 @@ function execute(call: TransactionCall, plan: TransactionPlan): void {
  * Locates the keys of a `Resolve` in every keyspace that the operation may have reached, even if no
  * keyspace has the name now. `locations` are those of the pop's key.
  */
-function locateOperation(
+export function locateOperation(
   { cluster, formerKeyspaces }: GatewayContext,
   id: OperationId,
   body: wire.ResolveRequest.$Properties,

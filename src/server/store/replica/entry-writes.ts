@@ -57,6 +57,7 @@ export class EntryWrites {
       case 'resolve':
       case 'forget':
       case 'acknowledge':
+      case 'keep':
       case 'raise-read-bound':
       case 'collect':
       case 'settle':

@@ -126,7 +126,7 @@ export class ShardReservations {
    * applied. A prepared transaction keeps its reservations until its commit or abort.
    */
   proposed(command: Command): void {
-    if (command.kind === 'prepare' || !('id' in command)) return
+    if (command.kind === 'prepare' || command.kind === 'keep' || !('id' in command)) return
     this.release(operationKey(command.id))
     if (command.kind === 'commit' || command.kind === 'abort') this.grants.retry()
   }
