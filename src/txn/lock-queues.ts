@@ -220,6 +220,11 @@ export class LockQueues<Command> {
     return late.sort((a, b) => a.arrival - b.arrival)
   }
 
+  /** Whether a queue waits for this transaction. */
+  waitsFor(holderId: string): boolean {
+    return this.queuesByHolder.has(holderId)
+  }
+
   /** Ids of the commands that wait, or are about to be retried. */
   waitingIds(): ReadonlySet<string> {
     return new Set([...this.allWaiters(), ...this.ready].map(({ id }) => id))

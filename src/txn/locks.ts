@@ -12,7 +12,7 @@
  * blocks it.
  */
 import { HighChurnMap } from '../base/high-churn-map.ts'
-import { LazyMap } from '../base/lazy-map.ts'
+import { LazyMap, LazySet } from '../base/lazy-map.ts'
 import { assert } from '../base/assert.ts'
 import {
   operationKey,
@@ -85,6 +85,8 @@ export class LockTable<Holder extends LockHolder = LockHolder> {
   private readonly keys = new LazyMap<KeyspaceId, HighChurnMap<Key, KeyLock>>()
   private readonly ranges: RangeLock[] = []
   private readonly held = new OperationMap<Held<Holder>>()
+  /** The holders that a search for a blocking lock has met. This is local, not replicated. */
+  private readonly blocking = new LazySet<LockHolder>()
 
   /** True while there are no locks, so that callers may skip every check. */
   get isEmpty(): boolean {
@@ -108,6 +110,11 @@ export class LockTable<Holder extends LockHolder = LockHolder> {
   /** The transaction with this id, if it holds locks. */
   holderOf(id: OperationId): Holder | undefined {
     return this.held.get(id)?.holder
+  }
+
+  /** Whether a lock of the holder has been in the way of a request to this replica. */
+  hasBlocked(holder: Holder): boolean {
+    return this.blocking.has(holder)
   }
 
   /** While this is false, `writeBlocker` needs no token. */
@@ -144,6 +151,7 @@ export class LockTable<Holder extends LockHolder = LockHolder> {
     if (held === undefined) return undefined
     this.held.delete(id)
     const { holder, footprint } = held
+    this.blocking.delete(holder)
     for (const point of footprint.writes) this.releaseKey(point, holder)
     for (const read of footprint.reads) this.releaseKey(read, holder)
     for (let i = this.ranges.length - 1; i >= 0; i--) {
@@ -159,7 +167,7 @@ export class LockTable<Holder extends LockHolder = LockHolder> {
   readBlocker(keyspace: KeyspaceId, key: Key, upTo: number): LockBlock | undefined {
     const holder = this.keys.get(keyspace)?.get(key)?.exclusive
     return holder !== undefined && holder.prepareTimestamp <= upTo
-      ? { holder, keyspace, key }
+      ? { holder: this.met(holder), keyspace, key }
       : undefined
   }
 
@@ -168,11 +176,11 @@ export class LockTable<Holder extends LockHolder = LockHolder> {
    */
   writeBlocker(keyspace: KeyspaceId, key: Key, token: Token | undefined): LockBlock | undefined {
     const lock = this.keys.get(keyspace)?.get(key)
-    let holder = lock?.exclusive
-    for (const sharer of lock?.shared ?? NO_HOLDERS) holder = older(holder, sharer)
+    let holder = lock?.exclusive && this.met(lock.exclusive)
+    for (const sharer of lock?.shared ?? NO_HOLDERS) holder = older(holder, this.met(sharer))
     for (const range of this.ranges) {
       if (range.keyspace === keyspace && range.token === token && insideRange(range, key)) {
-        holder = older(holder, range.holder)
+        holder = older(holder, this.met(range.holder))
       }
     }
     return holder && { holder, keyspace, key }
@@ -203,6 +211,7 @@ export class LockTable<Holder extends LockHolder = LockHolder> {
       if (exclusive === undefined || exclusive.prepareTimestamp > upTo || point === undefined)
         continue
       if (!inside(point)) continue
+      this.met(exclusive)
       const { key } = point
       const isOlder = oldest === undefined || older(oldest.holder, exclusive) === exclusive
       // Among one holder's keys choose the smallest, so that the locking order does not matter.
@@ -211,6 +220,11 @@ export class LockTable<Holder extends LockHolder = LockHolder> {
       }
     }
     return oldest
+  }
+
+  private met(holder: LockHolder): LockHolder {
+    this.blocking.add(holder)
+    return holder
   }
 
   private lockOf({ keyspace, key }: KeyRef, point: LockPoint | undefined): KeyLock {

@@ -14,8 +14,8 @@
  *   fences a delayed prepare. The decision is an abort, and A gets an `abort` in step 4.
  * - B has already committed. The decision is that commit, at its timestamp.
  *
- * A coordinator that has all votes starts at step 3. A blocked reader or writer, the periodic
- * sweep, a client that lost its response and the coordinator itself all run this state machine.
+ * A coordinator that has all votes starts at step 3. A leader whose lock is overdue, a
+ * client that lost its response and the coordinator itself all run this state machine.
  * They may race or die at any step, because each decides from durable records only.
  *
  * Safety rules:

@@ -5,6 +5,7 @@ import { ByteWriter } from '../../src/base/bytes.ts'
 import { ERROR_TABLE, type ErrorCode } from '../../src/base/errors.ts'
 import {
   keyspaceId,
+  nodeId,
   shardId,
   timestamp,
   token,
@@ -225,17 +226,22 @@ const commandsByKind: { readonly [Kind in CommandKind]: fc.Arbitrary<CommandOf<K
     then: few(anOperation),
     otherwise: few(anOperation),
   }),
-  prepare: plain({
-    kind: fc.constant('prepare'),
-    ...identified,
-    age: aTimestamp,
-    succeeded: fc.boolean(),
-    plan: aTimestamp,
-    participants: few(aParticipant),
-    reads: few(aReadCheck),
-    ranges: few(aRangeCheck),
-    writes: few(aWrite),
-  }),
+  prepare: fc
+    .tuple(
+      plain({
+        kind: fc.constant('prepare' as const),
+        ...identified,
+        age: aTimestamp,
+        succeeded: fc.boolean(),
+        plan: aTimestamp,
+        participants: few(aParticipant),
+        reads: few(aReadCheck),
+        ranges: few(aRangeCheck),
+        writes: few(aWrite),
+      }),
+      fc.option(plain({ node: fc.nat().map(nodeId), bootCounter: fc.nat() }), { nil: undefined }),
+    )
+    .map(([command, coordinator]) => (coordinator ? { ...command, coordinator } : command)),
   commit: plain({ kind: fc.constant('commit'), id: anId, at: aTimestamp }),
   abort: plain({
     kind: fc.constant('abort'),
@@ -265,6 +271,7 @@ const commandsByKind: { readonly [Kind in CommandKind]: fc.Arbitrary<CommandOf<K
     kind: fc.constant('acknowledge'),
     marks: few(anId.map(({ client, sequence }) => ({ client, lowWater: sequence }))),
   }),
+  keep: plain({ kind: fc.constant('keep'), id: anId }),
   settle: plain({ kind: fc.constant('settle'), config: fc.nat(2 ** 31 - 1) }),
   import: fc.tuple(aKeyspace, few(fc.tuple(aKey, aValue))).map(([keyspace, rows]) => {
     const writer = new ByteWriter()

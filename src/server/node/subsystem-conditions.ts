@@ -2,6 +2,7 @@
  * Implements `NodeConditions`, the node-wide state that replicas consult, on top of the subsystems.
  */
 import type { NodeId } from '../../base/ids.ts'
+import type { CoordinatorId } from '../../txn/types.ts'
 import type { ShardSettings } from '../common/cluster/shard-settings.ts'
 import type { NodeContext } from '../common/context/node-context.ts'
 import type { Tolerated } from '../common/peers/peer-health.ts'
@@ -18,7 +19,10 @@ import type { LeaderFitness } from './leader-fitness.ts'
 const TIME_WAIT_MS = 2_000
 
 export interface ConditionSources {
-  readonly peers: Pick<Peers, 'time' | 'suspends' | 'heartbeats' | 'healthOf' | 'isLive'>
+  readonly peers: Pick<
+    Peers,
+    'time' | 'suspends' | 'heartbeats' | 'healthOf' | 'isLive' | 'isReachable' | 'addressBook'
+  >
   readonly fitness: Pick<LeaderFitness, 'diskSpace' | 'mayLead'>
   /** Whether the cached cluster map may be stale after a suspend of the machine. */
   readonly isMapInDoubt: () => boolean
@@ -91,6 +95,14 @@ export class SubsystemConditions implements NodeConditions {
 
   isLive(node: NodeId): boolean {
     return this.sources.peers.isLive(node)
+  }
+
+  isDown({ node, bootCounter }: CoordinatorId): boolean {
+    const { peers } = this.sources
+    if (peers.addressBook.bootCounterOf(node) > bootCounter) return true
+    if (node === this.context.self) return false
+    peers.heartbeats.monitor(node)
+    return !peers.isLive(node) || !peers.isReachable(node)
   }
 
   mayLead(node: NodeId, tolerated?: Tolerated): boolean {

@@ -5,7 +5,7 @@
  * yes vote.
  */
 import { voteOf } from '../../txn/participant.ts'
-import { withFacts, type PrepareRecord } from '../../txn/types.ts'
+import { withCoordinator, withFacts, type PrepareRecord } from '../../txn/types.ts'
 import { DONE, knownVote, participantReply } from '../evaluation/replies.ts'
 import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
@@ -17,12 +17,14 @@ import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
 import {
   readBranch,
+  readCoordinator,
   readList,
   readOperationId,
   readRangeCheck,
   readReadCheck,
   readTimestamp,
   writeBranch,
+  writeCoordinator,
   writeList,
   writeParticipant,
   writeRangeCheck,
@@ -50,6 +52,7 @@ export const prepare: CommandDefinition<Prepare> = {
   encode(writer, command) {
     writeIdentity(writer, command)
     writer.varint(command.age)
+    writeCoordinator(writer, command.coordinator)
     writeBranch(writer, command)
     writeList(writer, command.participants, writeParticipant)
     writeList(writer, command.reads, writeReadCheck)
@@ -61,6 +64,7 @@ export const prepare: CommandDefinition<Prepare> = {
     const lowWater = reader.varint()
     const author = reader.utf8()
     const age = readTimestamp(reader)
+    const coordinator = readCoordinator(reader)
     const branch = readBranch(reader)
     const command: Prepare = {
       kind: 'prepare',
@@ -75,7 +79,7 @@ export const prepare: CommandDefinition<Prepare> = {
       ranges: readList(reader, readRangeCheck),
       writes: readList(reader, readWriteOperation),
     }
-    return withFacts(command, branch)
+    return withFacts(withCoordinator(command, coordinator), branch)
   },
   visit(command, visitor) {
     for (const check of command.reads) visitor.read(check)
@@ -119,7 +123,7 @@ function* applyPrepare(context: EntryContext, command: Prepare): Steps<CommandRe
     conflicts: context.takeConflicts(),
   }
   const { prepared, outcomes } = context.state
-  prepared.add(withFacts(prepareRecord, command))
+  prepared.add(withFacts(withCoordinator(prepareRecord, command.coordinator), command))
   const rewritten = context.producedBytes - producedBytes
   if (rewritten > WHOLE_BYTES_MAX && context.evaluation.boundsPrepares) storeInParts(prepareRecord)
   else if (rewritten > WAITING_BYTES_MAX) context.state.heads.pendingBytes += rewritten

@@ -6,6 +6,7 @@
 import { MalformedBytes, UnknownKind, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import {
   keyspaceId,
+  nodeId,
   shardId,
   timestamp,
   token,
@@ -18,6 +19,7 @@ import { appended } from '../../base/short-list.ts'
 import type { PartitionRule } from '../../model/token.ts'
 import {
   NO_PLAN,
+  type CoordinatorId,
   type Participant,
   type Plan,
   type RangeCheck,
@@ -142,6 +144,20 @@ export function readBranch(reader: ByteReader): ChosenBranch {
   if (!hasHash) return { succeeded, plan }
   const branch = { succeeded, plan, requestHash: reader.varint() }
   return (flags & WROTE_NOTHING) === 0 ? branch : { ...branch, wroteNothing: true }
+}
+
+/** Precedes a coordinator. A branch comes next, and none starts with this byte. */
+const COORDINATOR_MARK = 0x80
+
+export function writeCoordinator(writer: ByteWriter, coordinator: CoordinatorId | undefined): void {
+  if (coordinator !== undefined)
+    writer.u8(COORDINATOR_MARK).varint(coordinator.node).varint(coordinator.bootCounter)
+}
+
+export function readCoordinator(reader: ByteReader): CoordinatorId | undefined {
+  if (reader.fork().u8() !== COORDINATOR_MARK) return undefined
+  reader.skip(1)
+  return { node: nodeId(reader.varint()), bootCounter: reader.varint() }
 }
 
 /** The branch of a finished operation, which has no plan. */

@@ -14,6 +14,7 @@ import type { Version } from '../../versions/version.ts'
 import {
   OUTCOMES,
   readBranch,
+  readCoordinator,
   readKey,
   readKeyspace,
   readList,
@@ -24,6 +25,7 @@ import {
   readReadCheck,
   readTimestamp,
   writeBranch,
+  writeCoordinator,
   writeList,
   writeOperationId,
   writeOptionalValue,
@@ -105,6 +107,7 @@ export function encodePrepareRecord(
   const writer = rowWriter.reset()
   writeOperationId(writer, record.id)
   writer.varint(record.age).varint(record.prepareTimestamp).varint(record.leastExpiry)
+  writeCoordinator(writer, record.coordinator)
   writeBranch(writer, record)
   writeList(writer, record.participants, writeParticipant)
   writeList(writer, record.reads, writeReadCheck)
@@ -128,6 +131,7 @@ export function decodePrepareRecord(
   const age = readTimestamp(reader)
   const prepareTimestamp = readTimestamp(reader)
   const leastExpiry = readTimestamp(reader)
+  const coordinator = readCoordinator(reader)
   const branch = readBranch(reader)
   const participants = readParticipants(reader)
   const reads = readList(reader, readReadCheck)
@@ -145,6 +149,7 @@ export function decodePrepareRecord(
   return {
     id,
     age,
+    ...(coordinator && { coordinator }),
     participants,
     ...branch,
     prepareTimestamp,

@@ -127,10 +127,8 @@ export const READS_GROUP: MutantGroup = {
       name: 'lock-at-read-timestamp-ignored',
       rule: 'a snapshot read also waits for a lock that was prepared exactly at its timestamp',
       where: 'src/txn/locks.ts',
-      find: `holder.prepareTimestamp <= upTo
-      ? { holder, keyspace, key }
-      : undefined`,
-      put: 'holder.prepareTimestamp < upTo ? { holder, keyspace, key } : undefined',
+      find: 'holder.prepareTimestamp <= upTo',
+      put: 'holder.prepareTimestamp < upTo',
       caughtBy: { tests: ['test/txn/locks.test.ts'] },
     },
     {

@@ -58,6 +58,11 @@ export class AddressBook {
     return this.nodes.get(node)?.address
   }
 
+  /** The node's latest start that is known here; 0 = none. */
+  bootCounterOf(node: NodeId): number {
+    return this.nodes.get(node)?.bootCounter ?? 0
+  }
+
   everySecond(): void {
     this.writtenEntries = 0
     this.save()

@@ -3,6 +3,7 @@
  * hands them to the coordinator and converts its outcome to the client's response.
  */
 import { RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
 import { withFacts, type Plan } from '../../../txn/types.ts'
 import { isOtherRequest } from '../shared/request-hash.ts'
 import { isSingleShard, type ShardFragment } from '../shared/shard-fragments.ts'
@@ -41,6 +42,9 @@ export function commitTwoPhase(call: TransactionCall, plan: MultiShardPlan): voi
   const { id, mapVersion, lowWater, author } = writeIdentity
   const { succeeded } = plan
   const digest = planOf(writeIdentity, plan)
+  const { self: node, bootCounter } = context.options
+  const isNamed = hasFeature(context.cluster.view, 'namedCoordinators')
+  const coordinator = isNamed ? { node, bootCounter } : undefined
   const prepares = fragments.map(
     ({ participant, tokens, reads, ranges, writes }): ParticipantPrepare => ({
       participant,
@@ -51,6 +55,7 @@ export function commitTwoPhase(call: TransactionCall, plan: MultiShardPlan): voi
           lowWater,
           author,
           age,
+          coordinator,
           succeeded,
           plan: digest,
           participants,

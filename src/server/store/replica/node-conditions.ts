@@ -3,6 +3,7 @@
  * Values are read at the time of use and must not be cached.
  */
 import type { NodeId } from '../../../base/ids.ts'
+import type { CoordinatorId } from '../../../txn/types.ts'
 import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
 import type { Tolerated } from '../../common/peers/peer-health.ts'
 import type { OutcomeBudget } from './limits/outcome-budget.ts'
@@ -40,6 +41,11 @@ export interface NodeConditions {
   isResuming(): boolean
   isDiskShort(node: NodeId): boolean
   isLive(node: NodeId): boolean
+  /**
+   * Whether the coordinator's node has failed, is cut off or has restarted. The node is then
+   * monitored for a while, so that a later call sees its failure in time.
+   */
+  isDown(coordinator: CoordinatorId): boolean
   /** Whether the node is live and eligible for leadership. */
   mayLead(node: NodeId, tolerated?: Tolerated): boolean
 }

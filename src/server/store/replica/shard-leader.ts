@@ -66,7 +66,7 @@ export class ShardLeader {
     this.split = new SplitProposal(replica, this.proposals, retry)
     this.members = new MemberChanges(reconfigurableShard(replica, this.proposals))
     this.watches = new ShardWatches(replica, this, this.proposals)
-    this.sweeper = new TransactionSweeper(replica)
+    this.sweeper = new TransactionSweeper(replica, this.lockWaiters)
   }
 
   /** Whether this leader may serve requests. That also requires the node to know cluster time. */

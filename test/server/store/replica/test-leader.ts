@@ -176,6 +176,7 @@ export class TestReplicaContext implements ReplicaContext {
       clockStepMs: () => -Infinity,
       isResuming: () => false,
       isLive: () => false,
+      isDown: () => false,
       mayLead: () => false,
       ...conditions,
     }

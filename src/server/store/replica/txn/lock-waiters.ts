@@ -59,6 +59,10 @@ export class LockWaiters {
     return this.queues.size === 0
   }
 
+  waitsFor(holder: OperationId): boolean {
+    return !this.isEmpty && this.queues.waitsFor(operationKey(holder))
+  }
+
   /** Queues the call behind the lock holder. The call is rejected if it is not allowed to wait. */
   wait(call: CommandCall, lock: BlockingLock): void {
     const { id, age, keyspace, key } = lock

@@ -52,7 +52,8 @@ export class ProjectedLocks {
     if (machine.locks.isEmpty && acquiring.isEmpty) return undefined
     const { keyspaces } = this.conditions.settings
     // A duplicate prepare does not wait for its own locks: it gets the recorded vote.
-    const held = machine.lockedBy(command, keyspaces)
+    const isPrepared = command.kind === 'prepare' && machine.locks.isHolder(command.id)
+    const held = isPrepared ? undefined : machine.lockedBy(command, keyspaces)
     if (held !== undefined && !isOwn(held, command) && !releasing.has(held.holder.id)) return held
     const projected = machine.lockedBy(command, keyspaces, acquiring)
     return projected === undefined || isOwn(projected, command) ? undefined : projected

@@ -2,12 +2,17 @@
  * The leader's periodic sweep for abandoned transactions: prepares whose outcome is overdue, and
  * "unforgotten" commits, whose final `forget` command never arrived. It reports them to the node,
  * which runs recovery.
+ *
+ * A prepare is overdue at once if it blocks a request and its coordinator is down. A node that
+ * seems down may only have lost its link to this node, and recovery could abort its transaction. So
+ * a prepare that blocks nobody gets the usual time.
  */
 import { timestamp } from '../../../../base/ids.ts'
 import { rangeContains } from '../../../../shard/descriptor.ts'
 import { extraTimeMs } from '../../../../txn/round.ts'
 import type { PrepareRecord } from '../../../../txn/types.ts'
 import type { ReplicaContext } from '../replica-context.ts'
+import type { LockWaiters } from './lock-waiters.ts'
 
 /**
  * A prepare record older than this is overdue, in milliseconds. It exceeds the coordinator's vote
@@ -35,21 +40,20 @@ const UNFORGOTTEN_MAX = 256
 
 export class TransactionSweeper {
   private readonly replica: ReplicaContext
+  private readonly waiters: Pick<LockWaiters, 'waitsFor'>
   private nextOverdueMs = 0
   private nextInheritedMs = 0
   private nextUnforgottenMs = 0
   /** Monotonic time at which a sweep first saw each prepare record, in milliseconds. */
   private readonly firstSeenMs = new WeakMap<PrepareRecord, number>()
 
-  constructor(replica: ReplicaContext) {
+  constructor(replica: ReplicaContext, waiters: Pick<LockWaiters, 'waitsFor'>) {
     this.replica = replica
+    this.waiters = waiters
   }
 
   tick(nowMs: number): void {
-    if (nowMs >= this.nextOverdueMs && !this.replica.machine.locks.isEmpty) {
-      this.nextOverdueMs = nowMs + OVERDUE_INTERVAL_MS
-      this.findOverdue(nowMs)
-    }
+    if (!this.replica.machine.locks.isEmpty) this.findOverdue(nowMs)
     if (nowMs >= this.nextUnforgottenMs) {
       this.nextUnforgottenMs = nowMs + UNFORGOTTEN_INTERVAL_MS
       this.findUnforgotten()
@@ -64,18 +68,31 @@ export class TransactionSweeper {
   private findOverdue(nowMs: number): void {
     const { machine, environment } = this.replica
     const now = environment.clock.peek()
-    const includesInherited = nowMs >= this.nextInheritedMs
+    const includesAll = nowMs >= this.nextOverdueMs
+    if (includesAll) this.nextOverdueMs = nowMs + OVERDUE_INTERVAL_MS
+    const includesInherited = includesAll && nowMs >= this.nextInheritedMs
     if (includesInherited) this.nextInheritedMs = nowMs + INHERITED_INTERVAL_MS
     for (const record of machine.preparedRecords()) {
       if (record.inherited === true && !includesInherited) continue
+      const isAbandoned = this.isAbandoned(record)
+      if (!isAbandoned && !includesAll) continue
       const firstSeenMs = this.firstSeenMs.get(record)
       if (firstSeenMs === undefined) this.firstSeenMs.set(record, nowMs)
-      const overdueMs = OVERDUE_MS + this.delayMs(record)
+      const overdueMs = (isAbandoned ? 0 : OVERDUE_MS) + this.delayMs(record)
       const before = now - overdueMs * 1000
       const isSeenTooLong = firstSeenMs !== undefined && nowMs - firstSeenMs >= overdueMs
       if (isSeenTooLong || record.prepareTimestamp < before)
         environment.emit({ kind: 'overdue', record })
     }
+  }
+
+  /** Whether the record blocks a request, and its coordinator is down. */
+  private isAbandoned(record: PrepareRecord): boolean {
+    const { machine, environment } = this.replica
+    const { coordinator, id } = record
+    if (coordinator === undefined) return false
+    const isBlocking = machine.locks.hasBlocked(record) || this.waiters.waitsFor(id)
+    return isBlocking && environment.conditions.isDown(coordinator)
   }
 
   /**
