@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { OperationIds, type SentId } from '../../src/base/operation-ids.ts'
+import { OperationIds, type Keep, type SentId } from '../../src/base/operation-ids.ts'
 import { FakeTime } from '../client/fake-time.ts'
 
 function make(): { ids: OperationIds; time: FakeTime } {
@@ -46,6 +46,8 @@ describe('operation ids', () => {
 })
 
 describe('series of operation ids', () => {
+  const refused: Keep = (done) => done(false)
+
   /** Generates and acknowledges `count` ids. Returns the last one. */
   function write(ids: OperationIds, count: number): SentId {
     const id = ids.mint(1000)
@@ -56,7 +58,7 @@ describe('series of operation ids', () => {
   it('switch after an unknown outcome, and switch back when it is acknowledged', () => {
     const { ids } = make()
     const unresolved = ids.mint(1000)
-    ids.markUnknown(unresolved)
+    ids.markUnknown(unresolved, refused)
     const later = write(ids, 100)
     assert.notEqual(ids.operationId(later).client, ids.operationId(unresolved).client)
     assert.equal(Buffer.from(later.client!).toString('hex'), ids.operationId(later).client)
@@ -70,7 +72,7 @@ describe('series of operation ids', () => {
 
   it('switch back only once the id with the unknown outcome has expired', async () => {
     const { ids, time } = make()
-    ids.markUnknown(ids.mint(1000))
+    ids.markUnknown(ids.mint(1000), refused)
     await time.pass(59_000)
     assert.notEqual(write(ids, 100).client, null)
     await time.pass(2_000)
@@ -99,7 +101,7 @@ describe('series of operation ids', () => {
       seen.add(`${client}/${sequence}`)
       if (i % 50 > 0) ids.acknowledge(id)
       else {
-        ids.markUnknown(id)
+        ids.markUnknown(id, refused)
         open.push(id)
       }
     }

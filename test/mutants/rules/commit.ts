@@ -226,6 +226,14 @@ export const COMMIT: MutantGroup = {
       caughtBy: { tests: ['test/cluster/requests/last-marks.test.ts'] },
     },
     {
+      name: 'unkept-id-acknowledged',
+      rule: 'a mark passes an unknown outcome only if the shards keep it',
+      where: 'src/base/operation-ids.ts',
+      find: 'if (isKept) this.acknowledge(id)',
+      put: 'this.acknowledge(id)',
+      caughtBy: { tests: ['test/base/operation-ids.test.ts'] },
+    },
+    {
       name: 'kept-ids-loaded-last',
       rule: 'a replica that loads its outcomes retains those of kept ids',
       where: 'src/shard/state/outcomes.ts',
