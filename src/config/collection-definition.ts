@@ -47,6 +47,10 @@ export const collectionDefinition = z.strictObject({
     .boolean()
     .describe('Apply merge even if a later definition has superseded these rules.')
     .optional(),
+  exactNames: z
+    .boolean()
+    .describe('Accept a new prefix or pointer that looks like a mistake, such as `user:*`.')
+    .optional(),
   indexes: z
     .preprocess(
       byName,

@@ -26,6 +26,7 @@ interface DefineFlags {
   readonly index?: readonly string[]
   readonly merge?: readonly string[]
   readonly clearMerge?: boolean
+  readonly exactNames?: boolean
   readonly wait?: boolean
 }
 
@@ -94,6 +95,7 @@ function addDefine(collection: KvctlCommand): void {
       repeated,
     )
     .option('--clear-merge', 'remove the stored merge rules')
+    .option('--exact-names', 'accept a prefix or field that looks like a mistake, such as user:*')
     .option('--wait', 'wait until every node that is up has built the indexes')
     .epilog(
       `
@@ -154,6 +156,7 @@ async function definitionOf(
     merge: clearMerge || merge !== undefined ? { rules } : (file.merge ?? null),
     // Unlike an application that starts, an operator returns to earlier rules on purpose.
     replaceMerge: file.replaceMerge ?? true,
+    exactNames: flags.exactNames ?? file.exactNames ?? false,
     indexes: [...(file.indexes ?? []), ...index.map(parseIndex)],
   }
 }

@@ -57,6 +57,7 @@ export function readDefinition(path: string): wire.DefineCollectionRequest.$Prop
     prefix: key === undefined ? null : keyBytes(toKeyBound(key, 'the prefix')),
     merge: rules ? { rules } : null,
     replaceMerge,
+    exactNames: parsed.data.exactNames ?? null,
     indexes: indexesOf(parsed.data).map(encodeIndex),
   }
 }

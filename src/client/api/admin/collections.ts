@@ -23,7 +23,7 @@ import { onAbort, reasonOf } from '../abort.ts'
 import type { ClientCore } from '../client-core.ts'
 import { decodeRules, encodeRules } from '../options/document-options.ts'
 import { KnownKeys } from '../options/known-keys.ts'
-import type { KeyspaceOptions, MergeRules } from '../options/options.ts'
+import { flagOf, type KeyspaceOptions, type MergeRules } from '../options/options.ts'
 import { relayWarning } from '../warn-once.ts'
 
 /** An indexed field with a type. A range on it selects only values of that type. */
@@ -52,6 +52,11 @@ export interface DefineCollectionOptions extends KeyspaceOptions {
    * Default: false.
    */
   readonly replaceMerge?: boolean
+  /**
+   * Accept a new prefix or pointer that looks like a mistake, such as `user:*` or `/at desc`.
+   * Default: false.
+   */
+  readonly exactNames?: boolean
   /**
    * Indexes by name, at most 16. Each has 1 to 4 fields, as JSON Pointers. One field may contain
    * `*`, which indexes every element. Stored indexes that are not listed stay. Default: none.
@@ -102,6 +107,7 @@ const DEFINE_KEYS = new KnownKeys<DefineCollectionOptions>('the definition of a 
   prefix: 1,
   merge: 1,
   replaceMerge: 1,
+  exactNames: 1,
   indexes: 1,
   wait: 1,
 })
@@ -238,6 +244,7 @@ function encodeDefinition(options: DefineCollectionOptions) {
   return {
     prefix: keyBytes(toKeyBound(prefix, 'the prefix')),
     replaceMerge,
+    exactNames: flagOf('exactNames', options.exactNames),
     merge: merge === undefined ? null : { rules: encodeRules(merge, 'a collection') },
     indexes: Object.entries<unknown>(indexes).map(([name, fields]) =>
       encodeIndex(checkIndex(name, fields)),

@@ -16,7 +16,7 @@ import {
 import type { Keyspace } from '../../../placement/state/keyspaces.ts'
 import type { Node } from '../../node/node.ts'
 import { authorizerOf, describeCollections, visibleTo } from './collection-info.ts'
-import { definitionWarnings } from './definition-warnings.ts'
+import { definitionWarnings, refuseMistakes } from './definition-mistakes.ts'
 import { acceptChange } from './guard.ts'
 import { fenceKeyspaces } from './name-changes.ts'
 import { expectReply, PROPAGATION_TIMEOUT_MS, proposeWithRetry } from './propose.ts'
@@ -54,6 +54,10 @@ export class Collections {
     }
     requireSupport(node, definition)
     const mayAlter = authorizerOf(node, request)?.administers(name) ?? true
+    const known = node.cluster.view.keyspaceNamed(name)
+    // Placement reports an invalid definition.
+    if (mayAlter && definitionProblem(definition) === undefined)
+      refuseMistakes(definition, collectionNamed(known ?? {}, definition.name), request.exactNames)
     if (mayAlter) acceptChange(request)
     const { keyspace, existed } = mayAlter
       ? await this.propose(name, definition, timeoutMs * WAIT_SHARE)

@@ -46,7 +46,7 @@ const defineRoute: Route = {
   response: { [JSON_TYPE]: responses.collection },
   handle: async (request) => {
     const definition = await envelopeOf(definitionBody, request, false)
-    const { prefix, merge, replaceMerge = false } = definition
+    const { prefix, merge, replaceMerge = false, exactNames = false } = definition
     const rules = merge && Object.entries(merge).map(([path, rule]) => ({ path, rule }))
     const { collection, warnings } = await request.exchange.administer('DefineCollection', {
       keyspace: request.keyspace,
@@ -55,6 +55,7 @@ const defineRoute: Route = {
       merge: rules ? { rules } : null,
       indexes: indexesOf(definition).map(encodeIndex),
       replaceMerge,
+      exactNames,
     })
     return jsonReply({ ...collectionOf(collection!), ...warningsOf(warnings) })
   },
