@@ -1,6 +1,5 @@
 /** Offline sessions: edits made without a connection and committed to a cluster later. */
 import assert from 'node:assert/strict'
-import sinon from 'sinon'
 import { Client, OfflineSession } from '../../../src/client/api/client.ts'
 import type { Value } from '../../../src/client/wire/values.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
@@ -318,31 +317,20 @@ describe('an offline session', () => {
       return new Client(line.core.dispatcher, { ...line.core.defaults, keyspace })
     }
     const [shop, depot] = [await clientIn('shop'), await clientIn('depot')]
-    const warnings: string[] = []
-    const emitWarning = sinon
-      .stub(process, 'emitWarning')
-      .callsFake((warning) => void warnings.push(String(warning)))
-    try {
-      const commit = async (edits: OfflineSession, kv: Client): Promise<string> => {
-        edits.put(`key-${cluster.time.nowMs}`, 1n)
-        const restored = OfflineSession.import(edits.export(), { wallMicros })
-        return (await waitFor(restored.commit(kv)))[0]!.keyspace
-      }
-      const unnamed = () => new OfflineSession({ actor: 'tablet', wallMicros })
-      const named = new OfflineSession({ actor: 'tablet', keyspace: 'default', wallMicros })
-      assert.equal(await commit(shop.offlineSession({ wallMicros }), shop), 'shop')
-      assert.equal(await commit(named, shop), 'default')
-      assert.equal(await commit(unnamed(), line), 'default')
-      await waitFor(unnamed().fetch(shop, ['a'], { keyspace: 'shop' }))
-      assert.equal(warnings.length, 0)
-      await waitFor(unnamed().fetch(shop, ['a']))
-      assert.equal(await commit(unnamed(), shop), 'default')
-      assert.equal(await commit(unnamed(), depot), 'default')
-    } finally {
-      emitWarning.restore()
+    const commit = async (edits: OfflineSession, kv: Client): Promise<string> => {
+      edits.put(`key-${cluster.time.nowMs}`, 1n)
+      const restored = OfflineSession.import(edits.export(), { wallMicros })
+      return (await waitFor(restored.commit(kv)))[0]!.keyspace
     }
-    const named = warnings.map((text) => /client uses "(.*)".*kv\.offlineSession/.exec(text)?.[1])
-    assert.deepEqual(named, ['shop', 'depot'])
+    const unnamed = () => new OfflineSession({ actor: 'tablet', wallMicros })
+    const named = new OfflineSession({ actor: 'tablet', keyspace: 'default', wallMicros })
+    assert.equal(await commit(shop.offlineSession({ wallMicros }), shop), 'shop')
+    assert.equal(await commit(named, shop), 'default')
+    assert.equal(await commit(unnamed(), line), 'default')
+    await waitFor(unnamed().fetch(shop, ['a'], { keyspace: 'shop' }))
+    const refusal = { code: 'INVALID_ARGUMENT', message: /client uses .*kv\.offlineSession/ }
+    await assert.rejects(waitFor(unnamed().fetch(shop, ['a'])), refusal)
+    for (const kv of [shop, depot]) await assert.rejects(commit(unnamed(), kv), refusal)
   })
 
   it('shares no object with the program', () => {

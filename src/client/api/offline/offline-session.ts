@@ -156,9 +156,6 @@ export interface PendingEdit {
   readonly inDoubt: boolean
 }
 
-/** The keyspaces of the clients that a warning has named. */
-const warnedKeyspaces = new Set<string>()
-
 const CALL = { timeoutMs: 1, signal: 1 }
 const EDIT = { keyspace: 1, onConflict: 1, merge: 1 }
 const SESSION_KEYS = new KnownKeys<OfflineOptions>('the options of an offline session', {
@@ -597,15 +594,13 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     this.clusterId ??= kv.core.dispatcher.clusterId
   }
 
-  /** Only warns, because programs may rely on the session's default. */
   private checkKeyspace(kv: Client): void {
     const other = canonicalKeyspace(kv.core.defaults.keyspace)
-    if (this.hasKeyspace || other === this.keyspace || warnedKeyspaces.has(other)) return
-    warnedKeyspaces.add(other)
-    process.emitWarning(
+    if (this.hasKeyspace || other === this.keyspace) return
+    throw invalid(
       `an offline session without a keyspace uses "${this.keyspace}", but its client uses ` +
-        `${quoted(other)}: create it with kv.offlineSession(), or give it the option keyspace`,
-      { code: 'RINGKV_OFFLINE_KEYSPACE' },
+        `${quoted(other)}: create it with kv.offlineSession(), give it the option keyspace, or ` +
+        `use a client of "${this.keyspace}"`,
     )
   }
 
