@@ -94,7 +94,7 @@ async function measureRows([kv]: RingKvClient[], [cluster]: Cluster[]): Promise<
   for (let index = 0; index < PAGE; index++) await kv!.put(`user:${index}`, VALUE)
   const middle = { prefix: 'row:', after: keyOf(flags.keys[0]! / 2), limit: PAGE }
   const scans: [string, ScanOptions][] = [
-    ['a prefix of 20 keys, ring order', { prefix: 'user:' }],
+    ['a prefix of 20 keys, ring order', { prefix: 'user:', order: 'ring' }],
     ['the same in key order', { prefix: 'user:', order: 'key' }],
     ['20 keys from the middle of all', middle],
     ['the same in reverse', { ...middle, reverse: true }],

@@ -103,6 +103,7 @@ export const FEATURES = {
   intendedMerges: applied(15, 'conflicts for puts of integers and for ambiguous edits of lists'),
   pairedContexts: applied(15, 'contexts that vouch only for a value that their holder knows'),
   droppedUsers: gated(15, "refusing a dropped user's certificates for the next user of that name"),
+  orderedByDefault: gated(15, 'key order as the default of a gRPC scan with a bound or a limit'),
   offlineReceipts: applied(15, 'receipts of offline edits'),
   namedCoordinators: gated(15, 'recovering the transactions of a failed node without a delay'),
   sharedMachines: gated(15, 'initial shards that avoid unlabeled nodes of one machine'),

@@ -1,5 +1,6 @@
 /** Reads the values of a filter from text, by the types of the fields of its index. */
 import type { FieldType, IndexSpec } from './collections.ts'
+import { invalid } from '../base/errors.ts'
 import { parseInstant } from '../base/instant.ts'
 import { quoted } from '../base/printable.ts'
 import { durationOf } from '../base/quantities.ts'
@@ -13,7 +14,7 @@ export class FilterReader {
   /** The cursor for the gateway. */
   readonly cursor: string
   /** Set once a time was given for a field that compares it as text. */
-  warning: string | undefined = undefined
+  private problem: string | undefined = undefined
   private readonly index: IndexSpec | undefined
   private readonly nowMs: number
   private hasRelativeTime = false
@@ -44,17 +45,25 @@ export class FilterReader {
     const json = this.value(position, text)
     const field = this.index?.fields[position]
     if (json === undefined && field !== undefined && isUnsortableTime(unquoted(text))) {
-      this.warning =
-        `the field ${quoted(field)} of index "${this.index!.name}" has no type, so the bound is ` +
-        'compared as text: to compare instants, define a new index in which it has the type "time"'
+      this.problem =
+        `the field ${quoted(field)} of index "${this.index!.name}" has no type, so the bound ` +
+        'would be compared as text: define a new index in which it has the type "time", or "string"'
     } else if (
       this.index?.types?.[position] === 'string' &&
       this.index.types.includes('time', position) &&
       (offsetMs(text) !== undefined || /^\d{4}-\d\d-\d\d/.test(text))
     ) {
-      this.warning = `the bound looks like a time, but applies to the string field ${quoted(field!)}: give that a value with equals`
+      this.problem = `the bound looks like a time, but applies to the string field ${quoted(field!)}: give that a value with equals, or put the bound in double quotes`
     }
     return json
+  }
+
+  /**
+   * Refuses a time that would be compared as text. The message names fields, so a node calls this
+   * only after it has authorized the query.
+   */
+  check(): void {
+    if (this.problem !== undefined) throw invalid(this.problem)
   }
 
   /** A cursor continues only the same filter, so it keeps the moment from which `-1h` counts. */

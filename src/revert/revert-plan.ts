@@ -188,6 +188,7 @@ async function* rowsAt(
     keyspace: keyspace.name,
     prefix,
     at,
+    order: 'ring',
     ...(signal && { signal }),
   })) {
     const key = keyOfBytes(row.keyBytes)

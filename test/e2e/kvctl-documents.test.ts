@@ -259,9 +259,7 @@ describe('kvctl with documents', () => {
     assert.equal(await tracker('count issues --partition p'), '1')
     await tracker(`del 'issue:{p}'`)
     await tracker(`put 'issue:{a7}' '{"owner":"ada"}' --json`)
-    const warn = sinon.stub(process, 'emitWarning')
-    await tracker('scan --collection issues --partition 7').finally(() => warn.restore())
-    assert.match(warn.args.map(([warning]) => String(warning)).join(), /are in the partition "a7"/)
+    await tracker('scan --collection issues --partition 7', 2)
     await tracker(`del 'issue:{a7}'`)
     assert.deepEqual(await data('count --prefix issue: --limit 4 --keyspace tracker'), { count: 4 })
     for (const [line, exit] of [

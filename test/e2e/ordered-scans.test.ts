@@ -21,12 +21,11 @@ describe('kvctl with a prefix', () => {
     await kvctl('load', EXIT_OK, rows.join(''))
   })
 
-  it('pages in key order, and warns about paging in ring order', async () => {
-    assert.deepEqual(await scan('--order key'), ['listed', ...keys])
+  it('pages in key order by default', async () => {
+    assert.deepEqual(await scan('--keys-only'), ['listed', ...keys])
     assert.deepEqual(await scan('--after listed:19 --limit 3'), keys.slice(10, 13))
     assert.deepEqual(await scan('--reverse --after listed:19 --limit 2'), [keys[8], keys[7]])
-    const { stderr } = await kvctl('scan --start listed:19 --limit 3')
-    assert.match(stderr, /^warning: .*cannot be used for paging.*--order key/)
+    assert.deepEqual(await scan('--start listed:19 --limit 3'), keys.slice(9, 12))
     await kvctl('scan --order ring --reverse', EXIT_USAGE)
   })
 
@@ -40,6 +39,6 @@ describe('kvctl with a prefix', () => {
     assert.equal((await kvctl(`${del} --dry-run`)).stdout, '30 keys have the prefix "listed:"\n')
     const { stdout } = await kvctl(`${del} --yes -o json`)
     assert.deepEqual(JSON.parse(stdout), { found: 30, deleted: 30 })
-    assert.deepEqual(await scan('--order key'), ['listed'])
+    assert.deepEqual(await scan('--keys-only'), ['listed'])
   })
 })

@@ -13,10 +13,7 @@ async function run({ file, testTimeoutMs }: Job): Promise<Result> {
   const result: Result = { passed: 0, skipped: [], failures: [], cpuSeconds: 0 }
   const fail = (title: string, error: unknown) =>
     result.failures.push(`${title}\n${inspect(error)}`)
-  const onWarning = (warning: NodeJS.ErrnoException) => {
-    // The simulator and the query models select ranges across types on purpose.
-    if (warning.code !== 'RINGKV_RANGE_TYPES') fail('an unexpected process warning', warning)
-  }
+  const onWarning = (warning: Error) => fail('an unexpected process warning', warning)
   const mocha = new Mocha({
     timeout: testTimeoutMs,
     forbidOnly: true,

@@ -381,9 +381,9 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Iterates over all matching rows of one consistent snapshot. Pass `order: 'key'` to get them
-   * sorted; by default they are in key order only within a partition. Pages are fetched as the
-   * iteration proceeds, and `timeoutMs` applies to each page.
+   * Iterates over all matching rows of one consistent snapshot. With a bound or a `limit` they are
+   * in key order by default. Pages are fetched as the iteration proceeds, and `timeoutMs` applies
+   * to each page.
    * @throws `SNAPSHOT_TOO_OLD` if the snapshot falls out of the keyspace's retention.
    */
   scan<V = Value>(options?: ScanOptions): AsyncGenerator<KeyedEntry<V>, void, undefined>

@@ -67,7 +67,6 @@ export interface QueryResult {
   readonly rows: readonly KeyRow[]
   /** Null on the last page. */
   readonly cursor: string | null
-  readonly warning: string | null
 }
 
 /** An entry of a vector clock. The counter is a timestamp. */

@@ -70,7 +70,7 @@ describe('defining a collection', () => {
     assert.deepEqual(await run(kv.listCollections()), [])
   })
 
-  it('makes the SDK warn once of superseded rules, hidden rules and ranges across types', async () => {
+  it('makes the SDK warn once of superseded rules and hidden rules', async () => {
     const kv = await start({ nodes: 1 })
     const older = { ...DEFINITION, merge: { '/a': 'max' } } as const
     const issues = await run(kv.defineCollection('warned', older))
@@ -81,13 +81,11 @@ describe('defining a collection', () => {
       for (let round = 0; round < 2; round++) {
         await run(kv.defineCollection('warned', older))
         await run(issues.put('1', {}, { context, merge: { '/*': 'lww', '/b': 'max' } }))
-        await run(issues.count('mine', { lt: 1 }))
-        assert.match((await run(issues.query('mine', { lt: 'b' }))).warning!, /has a type/)
       }
     } finally {
       warn.restore()
     }
-    const codes = ['DEFINITION', 'HIDDEN_RULE', 'RANGE_TYPES', 'RANGE_TYPES']
+    const codes = ['DEFINITION', 'HIDDEN_RULE']
     assert.deepEqual(
       warn.args.map(([, options]) => options),
       codes.map((code) => ({ code: `RINGKV_${code}` })),

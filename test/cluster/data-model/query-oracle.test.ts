@@ -13,6 +13,7 @@ import { runs } from '../../properties.ts'
 import { OrderedData } from '../rig/ordered-data.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { beginSplit } from '../rig/split-shard.ts'
+import { accepted } from '../rig/query-model.ts'
 import { SqliteOracle, type OracleField, type OracleType } from '../rig/sqlite-oracle.ts'
 
 const typed = (type: OracleType, path = `/${type}`): OracleField => ({ path, type })
@@ -123,6 +124,7 @@ function filtersOf(values: Values, fields: readonly OracleField[]): fc.Arbitrary
   return fc
     .oneof(fc.constant(least), fc.integer({ min: least, max: fields.length }))
     .chain(withEquals)
+    .map(accepted)
 }
 
 interface Reading {

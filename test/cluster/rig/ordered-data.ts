@@ -101,7 +101,7 @@ export class OrderedData {
     const sorted = [...this.live].filter((key) => key.startsWith(prefix)).sort()
     assert.deepEqual(await this.pages({ prefix, limit }), sorted)
     assert.deepEqual(await this.pages({ prefix, limit, reverse: true }), sorted.toReversed())
-    assert.deepEqual((await this.scan({ prefix })).sort(), sorted)
+    assert.deepEqual((await this.scan({ prefix, order: 'ring' })).sort(), sorted)
   }
 
   /** The keys of the index rows that the node's engine lacks, and of those without a head. */

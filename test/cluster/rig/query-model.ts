@@ -64,6 +64,17 @@ export function compareMatches(a: Match<Document>, b: Match<Document>, query: Mo
   return query.reverse === true ? -order : order
 }
 
+/** The nearest filter that is not refused: its bounds have one type, and do not exclude null. */
+export function accepted(filter: QueryFilter): QueryFilter {
+  const { gt, gte, lt, lte, ...rest } = filter
+  const bounds = Object.entries({ gt, gte, lt, lte }).filter(([, bound]) => bound !== undefined)
+  const kinds = bounds.map(([, bound]) => kindOf(bound as FieldValue))
+  const kept = bounds
+    .filter((_, at) => kinds[at] === kinds[0])
+    .map(([name, bound]) => [bound === null ? `${name.slice(0, 2)}e` : name, bound] as const)
+  return { ...rest, ...Object.fromEntries(kept) }
+}
+
 const pathOf = (field: ModelField): string => (typeof field === 'string' ? field : field.path)
 const typeOf = (field: ModelField): FieldType | null =>
   typeof field === 'string' ? null : field.type
@@ -79,8 +90,8 @@ function isInRange(
   { gt, gte, lt, lte, startsWith }: QueryFilter,
 ): boolean {
   const order = (bound: unknown): number => compare(value, readAs(type, bound))
-  const hasBound = [gt, gte, lt, lte].some((bound) => bound !== undefined)
-  if (type !== null && hasBound && kindOf(value) !== type) return false
+  const bounds = [gt, gte, lt, lte].filter((bound) => bound !== undefined)
+  if (bounds.some((bound) => kindOf(readAs(type, bound)) !== kindOf(value))) return false
   return (
     (gt === undefined || order(gt) > 0) &&
     (gte === undefined || order(gte) >= 0) &&

@@ -26,6 +26,9 @@ const HAS_TYPE = {
   time: 'ms NOT NULL',
 }
 
+const kindOf = (type: string): string =>
+  `replace(replace(${type}, 'integer', 'real'), 'true', 'false')`
+
 /**
  * Gives each value a rank. Its nodes, in preorder, are ranked by depth, type and SQL value, so the
  * list of their ranks orders arrays by their elements. In `short`, strings tie after 256 bytes.
@@ -124,7 +127,12 @@ export class SqliteOracle {
       for (const [name, operator] of Object.entries(OPERATORS)) {
         if (!(name in filter)) continue
         compare(operator, filter[name as keyof QueryFilter])
-        if (type !== undefined) conditions.push(`${table}.${HAS_TYPE[type]}`)
+        const boundType = (): string => `json_type(${parameter(filter[name as keyof QueryFilter])})`
+        conditions.push(
+          type === undefined
+            ? `${kindOf(`${table}.type`)} = ${kindOf(boundType())}`
+            : `${table}.${HAS_TYPE[type]}`,
+        )
       }
       if (startsWith === undefined) continue
       conditions.push(`${table}.${HAS_TYPE.string}`)

@@ -79,8 +79,8 @@ const MUTANTS: readonly Omit<Mutant, 'caughtBy'>[] = [
     name: 'own-write-on-every-page',
     rule: "a transaction's own write appears only on the page of its position",
     where: SELECTIONS,
-    find: '{ ...query, after }',
-    put: 'query',
+    find: '{ ...withinBoundType(query), after }',
+    put: 'withinBoundType(query)',
   },
 ]
 

@@ -4,7 +4,7 @@ import dataclasses
 import pickle
 import unittest
 
-from ringkv import ConflictError, RingKvError, RingKvWarning
+from ringkv import ConflictError, RingKvError
 from support import admin
 
 HOUR_MS = 3_600_000
@@ -98,7 +98,7 @@ class Routes(unittest.TestCase):
         next(scan)
         kv.delete(keys[-1])
         self.assertEqual([row.key for row in scan], keys[1:])
-        with self.assertWarnsRegex(RingKvWarning, "compared as text"):
+        with self.assertRaisesRegex(RingKvError, "compared as text"):
             kv.count(collection="pages", index="n", gte="-1h")
 
     def test_a_watch_starts_at_the_call_with_the_current_rows_or_after_a_token(self):

@@ -156,6 +156,7 @@ export class Bank implements Workload {
     const found = new Map<string, bigint>()
     for await (const { key, value } of client.scan({
       prefix: 'bank:',
+      order: 'ring',
       timeoutMs,
       pageRows: SCAN_PAGE_ROWS,
     })) {

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import type { JsonData, JsonObject } from '../../../src/client/index.ts'
-import type { ModelQuery } from '../../cluster/rig/query-model.ts'
+import { accepted, type ModelQuery } from '../../cluster/rig/query-model.ts'
 import { aLongText, anyDouble, anyFieldValue, anyInt64, anyText } from '../../domain.ts'
 import { choose } from '../faults.ts'
 
@@ -77,7 +77,7 @@ export class IssueValues {
     const value = (): JsonData =>
       index === 'byLabel' ? random.integer(-2, 2) : choose(random, this.ranks[type])
     const startsWith = choose(random, ['', 'a', LONG, `${LONG}b`])
-    return choose<ModelQuery>(random, [
+    const filter = choose<ModelQuery>(random, [
       { equals },
       { equals },
       { equals: [...equals, value()] },
@@ -87,5 +87,6 @@ export class IssueValues {
         ? { equals, gt: value(), lte: value() }
         : { equals, startsWith },
     ])
+    return accepted(filter)
   }
 }

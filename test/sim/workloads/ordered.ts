@@ -164,7 +164,8 @@ export class Ordered implements Workload {
     // Each page has its own timeout.
     const ended = await worker.ask(what, options.timeoutMs * KEYS, async () => {
       const rows: string[] = []
-      for await (const row of worker.client.scan(options)) rows.push(textOf(row))
+      for await (const row of worker.client.scan({ ...options, order: 'ring' }))
+        rows.push(textOf(row))
       return rows.sort()
     })
     if (ended.type === 'ok')

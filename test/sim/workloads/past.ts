@@ -72,7 +72,7 @@ export class Past implements Workload {
 
 async function scan({ client }: Worker, timeoutMs: number): Promise<Values> {
   const found = new Map<string, bigint>()
-  for await (const { key, value } of client.scan({ prefix: 'past:', timeoutMs })) {
+  for await (const { key, value } of client.scan({ prefix: 'past:', order: 'ring', timeoutMs })) {
     found.set(key, value as bigint)
   }
   return KEYS.map((key) => found.get(key))

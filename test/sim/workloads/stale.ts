@@ -105,7 +105,11 @@ export class Stale implements Workload {
     options: ReadOptions,
   ): Promise<readonly KeyedEntry[]> {
     const entries: KeyedEntry[] = []
-    for await (const entry of worker.client.scan({ ...options, prefix: `stale:${pair}:` })) {
+    for await (const entry of worker.client.scan({
+      ...options,
+      prefix: `stale:${pair}:`,
+      order: 'ring',
+    })) {
       entries.push(entry)
     }
     return entries

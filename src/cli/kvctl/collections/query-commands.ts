@@ -11,7 +11,6 @@ import { partitionFlag, partitionOption, type PartitionFlag } from '../keys/part
 import { printRows } from '../keys/scan-command.ts'
 import { keysOfCollection, storedCollections } from '../keys/stored-collections.ts'
 import { repeated } from '../keys/write-flags.ts'
-import { printWarning } from '../output/warnings.ts'
 import { printLiveResult } from './live-results.ts'
 
 interface FilterFlags extends FilterTexts, PartitionFlag {
@@ -144,7 +143,7 @@ async function selectionOf(
   const spec = stored?.indexes.find(({ name }) => name === index)
   const reader = new FilterReader(spec, Date.now())
   const filter = filterOf(flags, reader)
-  if (reader.warning !== undefined) printWarning(reader.warning)
+  reader.check()
   return { fields: spec?.fields ?? [], filter }
 }
 

@@ -43,7 +43,10 @@ export function addScanCommand(program: KvctlCommand): void {
     .option('--start <key>', 'first key of the range (inclusive)')
     .option('--end <key>', 'end of the range (exclusive)')
     .addOption(
-      new Option('--order <order>', 'the order of the rows; ring by default').choices(ORDERS),
+      new Option(
+        '--order <order>',
+        'the order of the rows; key by default with a bound or a limit',
+      ).choices(ORDERS),
     )
     .option('--after <key>', 'continue after this key, in key order')
     .addOption(partitionFlag())
@@ -55,13 +58,14 @@ export function addScanCommand(program: KvctlCommand): void {
     .option('--keys-only', 'do not fetch values')
     .epilog(
       `
-All rows are read from one consistent snapshot. Ring order is by the hash of the partition and then
-by key: it is the fastest way to read everything, but cannot be paged. To page, use --order key and
---limit, and pass the last key as --after. With -o json, each row is one line that "kvctl load" accepts.
+All rows are read from one consistent snapshot. With a prefix, a bound or --limit they are in key
+order: to page, pass the last key as --after. Otherwise they are in ring order, by the hash of the
+partition, which is the fastest way to read everything. With -o json, each row is one line that
+"kvctl load" accepts.
 
 Examples:
   kvctl scan
-  kvctl scan user: --order key --limit 20
+  kvctl scan user: --limit 20
   kvctl scan user: --after user:20 --limit 20
   kvctl scan user: --at -1h
   kvctl scan --partition-of '{ada}' --reverse --limit 1

@@ -1,15 +1,5 @@
-/** Prints the SDK's warnings, with flags in place of the options that they name. */
+/** Prints warnings, including those of the SDK. */
 import { printableLines } from '../../../base/printable.ts'
-
-const FLAGS = [
-  [/^RingKV: /, ''],
-  ['"start" and "limit"', '--start and --limit'],
-  ["scanPage, or order: 'key'", '--order key, or --after'],
-  ['"limit" selects', '--limit selects'],
-  ["order: 'key';", '--order key;'],
-  ["order: 'ring'", '--order ring'],
-  ['Omit "partitionOf"', 'Omit --partition-of'],
-] as const
 
 export function printWarning(text: string): void {
   process.stderr.write(`warning: ${printableLines(text)}\n`)
@@ -21,11 +11,7 @@ export function printWarnings(): void {
   if (standard === undefined) return
   process.off('warning', standard)
   process.on('warning', (warning: NodeJS.ErrnoException) => {
-    if (warning.code?.startsWith('RINGKV_') !== true) {
-      standard(warning)
-      return
-    }
-    const text = FLAGS.reduce((all, [option, flag]) => all.replace(option, flag), warning.message)
-    printWarning(text)
+    if (warning.code?.startsWith('RINGKV_') !== true) standard(warning)
+    else printWarning(warning.message.replace(/^RingKV: /, ''))
   })
 }

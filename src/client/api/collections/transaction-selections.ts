@@ -26,6 +26,7 @@ import {
   shortened,
   type CursorScope,
 } from '../../../net/wire/key-cursor.ts'
+import { withinBoundType } from '../../../versions/indexes/bound-types.ts'
 import { QueryFilter } from '../../../versions/indexes/index-query.ts'
 import type { IndexQuery } from '../../../versions/indexes/types.ts'
 import type { KeyedEntry } from '../../wire/entries.ts'
@@ -224,24 +225,23 @@ export class TransactionSelections implements SelectionClient {
       })
     const ofPartition = { ...request, partitionOf: range.partitionOf! }
     const stored: KeyedEntry[] = []
-    let [cursor, seen, warning] = [start, 0, undefined as string | undefined]
+    let [cursor, seen] = [start, 0]
     do {
       const limit = Math.min(Math.max(wanted - stored.length, seen), PAGE_ROWS)
       const page = await readPage(send, ofPartition, cursor, limit)
       stored.push(...page.rows.filter((row) => unwritten.has(keyOfBytes(row.keyBytes))))
-      ;[cursor, seen, warning] = [page.cursor, seen + page.rows.length, warning ?? page.warning]
+      ;[cursor, seen] = [page.cursor, seen + page.rows.length]
     } while (cursor !== undefined && stored.length < wanted)
     const origin = this.origin(range.keyspaceId!, request.reverse!)
     const scope = queryScope(origin, query, keyOfBytes(range.partitionOf!))
     const after = positionIn(scope, bytesOfCursor(start ?? ''))
-    const filter = new QueryFilter({ ...query, after }, request.reverse!)
+    const filter = new QueryFilter({ ...withinBoundType(query), after }, request.reverse!)
     const positionOf = (row: KeyedEntry): Key | undefined => {
       const position = filter.positionOf(keyOfBytes(row.keyBytes), storedDocument(row.value))
       return position !== undefined && filter.contains(position) ? position : undefined
     }
     const own = rows.filter((row) => row.timestamp === 0 && positionOf(row) !== undefined)
-    const page = { readAt: range.readAt!, ...(warning !== undefined && { warning }) }
-    return { ...page, stored, own, query, scope, positionOf }
+    return { readAt: range.readAt!, stored, own, query, scope, positionOf }
   }
 
   private async scan(

@@ -6,6 +6,7 @@
 import { hasCode } from '../../../base/errors.ts'
 import { keyOfBytes, type Key } from '../../../base/ids.ts'
 import { inTime } from '../../../base/sleep.ts'
+import { withinBoundType } from '../../../versions/indexes/bound-types.ts'
 import { QueryFilter } from '../../../versions/indexes/index-query.ts'
 import type { Value } from '../../../versions/value.ts'
 import { onAbort, reasonOf } from '../abort.ts'
@@ -147,7 +148,10 @@ export class LiveQuery implements FeedListener {
     const index = feed.indexNamed(this.indexName)
     this.index = index && {
       id: index.id,
-      filter: new QueryFilter(storedQuery(this.prefix, index, request.filter!), false),
+      filter: new QueryFilter(
+        withinBoundType(storedQuery(this.prefix, index, request.filter!)),
+        false,
+      ),
     }
     this.nextRunMs = core.dispatcher.nowMs() + RUN_INTERVAL_MS
     this.isStale = false

@@ -1,30 +1,78 @@
-/** How the bounds of a range relate to the partition that `partitionOf` names. */
-import { endOfPrefix, keyOfBytes, keyText, type Key } from '../../../base/ids.ts'
+/** Refuses a `partitionOf` that leaves out the keys which the bounds of a range ask for. */
+import { RingKvError } from '../../../base/errors.ts'
+import { endOfPrefix, keyBytes, keyOfBytes, keyText, type Key } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
+import { PARTITION_CHECK_MS } from '../../../model/misnamed-partition.ts'
 import { determinesPartition, partitionOf, type PartitionRule } from '../../../model/token.ts'
-import type { ScanRequest } from './scan-request.ts'
+import { decodePartitionRule } from '../../dispatch/routes.ts'
+import type { ClientCore } from '../client-core.ts'
+import type { KeyspaceOptions } from '../options/options.ts'
+import type { ScanRequest, ScanResponse } from './scan-request.ts'
+
+/** The keys that are read to tell whether a range has tags. */
+const SAMPLE_KEYS = 20
 
 /** The bounds of a scan, watch or deletion, as in its request. */
-export type Bounds = Pick<ScanRequest, 'prefix' | 'start' | 'end' | 'partitionOf'>
+type Bounds = Pick<ScanRequest, 'prefix' | 'start' | 'end' | 'partitionOf'>
+
+/** @throws `KEY_INVALID` if the bounds alone show the mistake. */
+export function checkPartition(bounds: Bounds, rule: PartitionRule): void {
+  const [prefix, named] = [sharedPrefix(bounds), keyOf(bounds.partitionOf)]
+  if (prefix === '' || named === '') return
+  if (isElsewhere(prefix, named, rule)) throw mismatch(prefix, named, 'are not')
+  if (isOneOfMany(prefix, named, rule)) throw mismatch(prefix, named, 'are not all')
+}
+
+/** Call with the first response of a scan. */
+export function checkScannedPartition(
+  request: Bounds,
+  response: Pick<ScanResponse, 'partition'> | null | undefined,
+): void {
+  if (response?.partition) checkPartition(request, decodePartitionRule(response.partition))
+}
 
 /**
- * Describes how `partitionOf` leaves out keys that the bounds seem to ask for, if it does.
- * @param isEmpty whether it is known that no key was found
+ * Call it after an empty result. With `partitionOf: 'ada'`, the prefix `order:` finds only keys
+ * such as `order:{ada}:1`. The partition is simply empty, unless the range's keys have no tags.
+ * @throws `KEY_INVALID` if they have none.
  */
-export function partitionProblem(
+export async function checkEmptyRange(
+  core: ClientCore,
   bounds: Bounds,
-  rule: PartitionRule,
-  isEmpty: boolean,
-): string | undefined {
+  options: KeyspaceOptions,
+): Promise<void> {
   const [prefix, named] = [sharedPrefix(bounds), keyOf(bounds.partitionOf)]
-  if (prefix === '' || named === '') return undefined
-  const isWrong = isElsewhere(prefix, named, rule) || (isEmpty && !mayContain(prefix, named, rule))
-  if (!isWrong && !isOneOfMany(prefix, named, rule)) return undefined
-  const [start, partition] = [prefix, partitionOf(named, rule)].map((key) => quoted(keyText(key)))
-  const finding = isWrong
-    ? `are not in the partition ${partition!}, so none is found`
-    : `are in many partitions, and only those in ${partition!} are found`
-  return `keys with the prefix ${start!} ${finding}`
+  const keyspace = core.keyspaceOf(options)
+  const rule = core.dispatcher.routes.ruleOf(keyspace)
+  if (prefix === '' || named === '' || !rule || mayContain(prefix, named, rule)) return
+  const scan = {
+    keyspace,
+    prefix: keyBytes(prefix),
+    keyOrder: true,
+    keysOnly: true,
+    limit: SAMPLE_KEYS,
+  }
+  const timeoutMs = Math.min(options.timeoutMs ?? Infinity, PARTITION_CHECK_MS)
+  const keys = await core
+    .invoke(
+      { kind: 'read', request: { scan } },
+      core.deadline({ timeoutMs }),
+      options.signal,
+      (response) => (response.scan?.rows ?? []).map(({ key }) => keyOf(key)),
+    )
+    // The caller has its result, whatever becomes of the check.
+    .catch(() => [])
+  if (keys.length > 0 && !keys.some((key) => determinesPartition(key, { kind: 'key' })))
+    throw mismatch(prefix, named, 'have no {tag}, and are not')
+}
+
+function mismatch(prefix: Key, named: Key, finding: string): RingKvError {
+  const [start, key] = [prefix, named].map((each) => quoted(keyText(each)))
+  return new RingKvError(
+    'KEY_INVALID',
+    `keys with the prefix ${start!} ${finding} in the partition of ${key!}: name no partition, ` +
+      'or name it by a {tag} that the keys have',
+  )
 }
 
 /** What all keys within the bounds start with. */
@@ -38,7 +86,7 @@ export function sharedPrefix(bounds: Bounds): Key {
 }
 
 /** Whether the prefix has the tag of another partition than that of the key `named`. */
-export function isElsewhere(prefix: Key, named: Key, rule: PartitionRule): boolean {
+function isElsewhere(prefix: Key, named: Key, rule: PartitionRule): boolean {
   return determinesPartition(prefix, rule) && partitionOf(prefix, rule) !== partitionOf(named, rule)
 }
 

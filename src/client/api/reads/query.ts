@@ -11,7 +11,6 @@ import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore, Invocation } from '../client-core.ts'
 import type { CallOptions, KeyspaceOptions } from '../options/options.ts'
 import { partitionField, type PartitionOption } from '../options/partition-option.ts'
-import { relayWarning } from '../warn-once.ts'
 import { getMany } from '../writes/batch.ts'
 import { checkEmptyPartition } from './empty-partition.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
@@ -28,8 +27,8 @@ export type IndexValue = JsonData | object
 /**
  * Selects documents by the fields of an index: equality on the leading fields, and then either a
  * range or a string prefix on the next. Values sort as null, false, true, numbers, strings, and
- * then arrays and objects. A missing field is null. If the field has a type, a range selects only
- * values of that type, and takes only such bounds.
+ * then arrays and objects. A missing field is null. A range selects only values of the type of
+ * its bounds. If the field has a type, they must have that type.
  */
 export interface QueryFilter {
   /** The values of the first fields. A field with `*` must have one. Default: none. */
@@ -86,11 +85,6 @@ export interface QueryPage<V = KeyedEntry['value']> {
    * the call, and other keys can be read at it.
    */
   readonly readAt: number
-  /**
-   * Set if a range with one bound has selected values of another type. It is also emitted once, as
-   * the process warning `RINGKV_RANGE_TYPES`.
-   */
-  readonly warning?: string
 }
 
 /** Options of `count` with an index. */
@@ -221,34 +215,25 @@ export async function count(
   const counted = await send(
     (time) => ({ [request.partitionOf ? 'countPartition' : 'count']: { ...request, ...time } }),
     routeOf(request),
-    (response) => {
-      relayWarning('RINGKV_RANGE_TYPES', response.count?.warning)
-      return response.count?.count ?? 0
-    },
+    (response) => response.count?.count ?? 0,
   )
   if (counted === 0) await checkEmptyPartition(core, { ...options, ...name })
   return counted
 }
 
-export async function readPage(
+export function readPage(
   send: SendRead,
   request: QueryRequest,
   start: QueryOptions['cursor'],
   rows: number,
 ): Promise<QueryPage> {
-  let warning: string | undefined
-  const page = await fillPage(rows, start, (cursor, limit, take) =>
+  return fillPage(rows, start, (cursor, limit, take) =>
     send(
       (time) => asQuery({ ...request, cursor, limit, ...time }),
       routeOf(request),
-      (response) => {
-        if (response.query?.warning) warning = response.query.warning
-        take(response.query ?? {})
-      },
+      (response) => take(response.query ?? {}),
     ),
   )
-  relayWarning('RINGKV_RANGE_TYPES', warning)
-  return warning === undefined ? page : { ...page, warning }
 }
 
 /** Reads up to `request.limit` rows of any size, all at one timestamp of at least `least`. */
@@ -267,7 +252,6 @@ export async function querySnapshot(
         'a live query whose result takes several requests requires RingKV 0.11.0 on every node: lower its limit'
       throw new RingKvError('UNIMPLEMENTED', message)
     }
-    relayWarning('RINGKV_RANGE_TYPES', page.warning)
     hasCurrentOrder &&= page.currentOrder === true
     rows.push(...(page.rows ?? []).map(decodeKeyedRow))
     cursor = new Uint8Array(page.cursor ?? [])

@@ -4,8 +4,8 @@ import { keyOfBytes } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../../wire/entries.ts'
 import type { ClientCore } from '../client-core.ts'
+import { checkEmptyRange, checkScannedPartition } from './partition-bounds.ts'
 import { checkOrder, checkPageRows, routeOf, scanRequest, type ScanRange } from './scan-request.ts'
-import { warnOfOtherPartition } from './scan-warnings.ts'
 
 const LIMIT_DEFAULT = 100
 /** A response has about 1 MiB at most. A page ends with the response that reaches this size. */
@@ -54,12 +54,13 @@ export async function scanPage(
       options.signal,
       ({ scan }) => {
         checkOrder(request, scan)
-        if (cursor.length === 0) warnOfOtherPartition(request, scan ?? {})
+        if (cursor.length === 0) checkScannedPartition(request, scan)
         keyspaceId = scan?.keyspaceId ?? 0
         take(scan ?? {})
       },
     ),
   )
+  if (page.rows.length === 0) await checkEmptyRange(core, request, options)
   return { ...page, keyspaceId }
 }
 

@@ -85,11 +85,11 @@ export function isReverse({ reverse = false }: Pick<ScanRange, 'reverse'>): bool
   return reverse
 }
 
-/**
- * Whether the scan must ask for key order. A scan of one partition has that order anyway, and then
- * works below cluster version 9.
- */
-export function needsKeyOrder(options: ScanRange, order: unknown): boolean {
+/** Whether the scan must ask for key order. A scan of one partition has that order anyway. */
+export function needsKeyOrder(
+  options: ScanRange & { readonly order?: unknown; readonly limit?: number },
+): boolean {
+  const { order, prefix, start, end, limit } = options
   if (order !== undefined && order !== 'key' && order !== 'ring') {
     throw invalid(`a scan's order must be "key" or "ring", not ${describeValue(order)}`)
   }
@@ -97,9 +97,12 @@ export function needsKeyOrder(options: ScanRange, order: unknown): boolean {
   const implied =
     options.after !== undefined ? 'after' : !isPartition && isReverse(options) && 'reverse'
   if (implied && order === 'ring') throw invalid(`"${implied}" needs key order, not ring order`)
-  // The first page of a loop has `after: undefined`, and must be in the order of the others.
-  const isPaged = order === undefined && 'after' in options
-  return implied !== false || ((order === 'key' || isPaged) && !isPartition)
+  if (implied !== false) return true
+  if (isPartition || order !== undefined) return !isPartition && order === 'key'
+  // The first page of a loop has no position yet, and must be in the order of the others.
+  if ('after' in options) return true
+  if (determinesPartition(toKeyBound(prefix ?? '', 'the prefix'), { kind: 'key' })) return false
+  return (prefix ?? start ?? end ?? limit) !== undefined
 }
 
 /**

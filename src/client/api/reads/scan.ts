@@ -8,6 +8,7 @@ import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../../wire/entries.ts'
 import { toKey } from '../../wire/keys.ts'
+import { checkEmptyRange, checkScannedPartition } from './partition-bounds.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { anyReplicaOf } from '../options/options.ts'
 import {
@@ -21,7 +22,6 @@ import {
   type ScanRequest,
   type ScanResponse,
 } from './scan-request.ts'
-import { warnOfOtherPartition, warnOfRingLimit, warnOfRingPaging } from './scan-warnings.ts'
 
 const PAGE_ROWS_DEFAULT = 1000
 /** Maximum number of pages that are in flight or buffered for the reader. */
@@ -30,15 +30,12 @@ const PAGES_AHEAD = 4
 /** Options of `scan`. `timeoutMs` applies to each page. */
 export interface ScanOptions extends ScanRange {
   /**
-   * `key`: ascending or, with `reverse`, descending key order. Across partitions it needs cluster
-   * version 9. `ring`: by the hash of the partition and then by key, which reads a large range
-   * faster. Default: `ring`, unless `after` or `reverse` implies `key`.
+   * `key`: ascending or, with `reverse`, descending key order. `ring`: by the hash of the partition
+   * and then by key, which reads a large range faster. Default: `key` if there is a bound, a
+   * `limit` or `reverse`, and otherwise `ring`.
    */
   readonly order?: 'key' | 'ring'
-  /**
-   * Stop after this many rows. In ring order they are arbitrary ones, which causes a warning unless
-   * `order` is set. Default: no limit.
-   */
+  /** Stop after this many rows. In ring order they are arbitrary ones. Default: no limit. */
   readonly limit?: number
   /** Rows per page, at most 10,000. Up to four pages are prefetched. Default: 1,000. */
   readonly pageRows?: number
@@ -59,7 +56,6 @@ interface Page {
   readonly rows: readonly KeyedEntry[]
   /** The pages that follow, as far as they are known. */
   readonly next: readonly PageStart[]
-  readonly isOfPartition: boolean
 }
 
 interface PageSlot {
@@ -82,7 +78,7 @@ async function* rowsOf(
 ): AsyncGenerator<KeyedEntry, void, undefined> {
   const limit = checkLimit(options.limit)
   const pageRows = checkPageRows('pageRows', options.pageRows ?? PAGE_ROWS_DEFAULT)
-  const keyOrder = needsKeyOrder(options, options.order)
+  const keyOrder = needsKeyOrder(options)
   const request = { ...scanRequest(core, options, keyOrder), limit: Math.min(pageRows, limit) }
   const { signal } = interruption
   const pages = new PagePrefetcher((start) => fetchPage(core, request, start, options, signal), {
@@ -93,8 +89,6 @@ async function* rowsOf(
   try {
     interruption.follow(options.signal)
     for (let page = await pages.take(); page !== undefined; page = await pages.take()) {
-      if (options.order === undefined && found + page.rows.length >= limit)
-        warnOfRingLimit(request, page.isOfPartition)
       for (const row of page.rows) {
         // Prefetched pages do not observe an abort.
         interruption.check()
@@ -102,6 +96,7 @@ async function* rowsOf(
         yield row
       }
     }
+    if (found === 0) await checkEmptyRange(core, request, { ...options, signal })
     interruption.check()
   } catch (error) {
     if (!interruption.isClosedByConsumer(error)) throw withCallerStack(error)
@@ -177,12 +172,9 @@ function fetchPage(
     signal,
     ({ scan: page }) => {
       checkOrder(request, page)
-      if (start === undefined && page) {
-        warnOfOtherPartition(request, page)
-        if (options.limit !== undefined) warnOfRingPaging(request, page)
-      }
+      if (start === undefined) checkScannedPartition(request, page)
       const rows = (page?.rows ?? []).map(decodeKeyedRow)
-      return { rows, next: startsOf(page, rows.at(-1)), isOfPartition: Boolean(page?.partition) }
+      return { rows, next: startsOf(page, rows.at(-1)) }
     },
   )
 }

@@ -28,7 +28,7 @@ import { toKey, type KeyInput } from '../../wire/keys.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { checkTimestamp, flagOf } from '../options/options.ts'
 import { boundBytes, checkOrder } from './scan-request.ts'
-import { warnOfPartition } from './scan-warnings.ts'
+import { checkPartition } from './partition-bounds.ts'
 import { ResumableWatch, type SizedChange } from './watch-resume.ts'
 
 /**
@@ -399,7 +399,7 @@ class Poll {
     )
     checkConfirmed(this.request, response)
     const rule = core.dispatcher.routes.ruleOf(this.request.keyspace!)
-    if (!this.isEstablished && rule !== undefined) warnOfPartition(this.request, rule, false)
+    if (!this.isEstablished && rule !== undefined) checkPartition(this.request, rule)
     this.isEstablished = true
     return response
   }

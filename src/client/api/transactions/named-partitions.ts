@@ -12,7 +12,6 @@ import {
 } from '../../../model/misnamed-partition.ts'
 import { quoted } from '../../../base/printable.ts'
 import { determinesPartition, partitionOf } from '../../../model/token.ts'
-import { warnOfMisnaming } from '../reads/empty-partition.ts'
 import { NO_READ_SET, type ReadSet } from './read-set.ts'
 import type { WrittenKeys } from './written-keys.ts'
 
@@ -45,7 +44,7 @@ export class NamedPartitions {
       const misnamed = written.find((key) => unread.includes(partitionOf(key, rule)))
       if (misnamed !== undefined) throw invalid(problemOf(named, misnamed))
       const untagged = written.find((key) => meant.some((it) => lacksTag(it, key)))
-      if (untagged !== undefined) warnOfMisnaming(named, missingTag(named, untagged))
+      if (untagged !== undefined) throw invalid(missingTag(named, untagged))
     }
   }
 }
@@ -57,10 +56,7 @@ function bareName({ given, prefix, rule }: NamedPartition): Key {
   return (given.slice(prefix.length, end) || given) as Key
 }
 
-/**
- * Whether the id starts with the name, without braces. That may be intended, as for a note that the
- * partition is empty, so it is no error.
- */
+/** Whether the id starts with the name, without braces. */
 function lacksTag({ given, prefix, rule }: NamedPartition, key: Key): boolean {
   if (determinesPartition(key, rule)) return false
   const id = key.slice(prefix.length)

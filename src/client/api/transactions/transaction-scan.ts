@@ -4,8 +4,7 @@
  * the keys up to the last returned row, so only that part of the range joins the read set.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { keyBytes, keyOfBytes, keyString, keyText, type Key } from '../../../base/ids.ts'
-import { quoted } from '../../../base/printable.ts'
+import { keyBytes, keyOfBytes, keyString, type Key } from '../../../base/ids.ts'
 import { determinesPartition, partitionOf } from '../../../model/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { decodePartitionRule } from '../../dispatch/routes.ts'
@@ -13,8 +12,7 @@ import { decodeKeyedRow, type Entry, type KeyedEntry } from '../../wire/entries.
 import { boundsOf, toKey } from '../../wire/keys.ts'
 import { checkNumber } from '../options/options.ts'
 import { checkOrder, isReverse } from '../reads/scan-request.ts'
-import { isElsewhere, sharedPrefix } from '../reads/partition-bounds.ts'
-import { warnOfPartition } from '../reads/scan-warnings.ts'
+import { checkScannedPartition, sharedPrefix } from '../reads/partition-bounds.ts'
 import type { ScanOptions } from '../reads/scan.ts'
 import type { AddMatches } from './read-set.ts'
 
@@ -76,20 +74,6 @@ export function partitionKeyOf(options: RangeOptions | null | undefined): Key {
   )
 }
 
-/** @throws `KEY_INVALID` if no key can match. The transaction would act on an empty result. */
-function checkPartition(range: Range, { partition }: Page, isEmpty: boolean): void {
-  if (!partition) return
-  const rule = decodePartitionRule(partition)
-  const bounds = encodeRange(range)
-  const prefix = sharedPrefix(bounds)
-  if (isElsewhere(prefix, range.partitionKey, rule)) {
-    const [start, named] = [prefix, range.partitionKey].map((key) => quoted(keyText(key)))
-    const message = `keys with the prefix ${start!} are not in the partition of ${named!}: omit the option partition or partitionOf`
-    throw new RingKvError('KEY_INVALID', message)
-  }
-  warnOfPartition(bounds, rule, isEmpty)
-}
-
 export async function scanInTransaction(
   partitionKey: Key,
   options: RangeOptions,
@@ -107,7 +91,7 @@ export async function scanInTransaction(
   })
   const stored = new StoredRows(source, request, first)
   const rows = await merge(stored, ownKeys(source, range, first), source, range, limit)
-  checkPartition(range, first, rows.length === 0)
+  checkScannedPartition(request, first)
   const covered = rows.length < limit ? range : upTo(range, keyOfBytes(rows.at(-1)!.keyBytes))
   const { readAt = 0, keyspaceId = 0 } = first
   return { rows, range: { ...encodeRange(covered), rows: stored.taken, readAt, keyspaceId } }

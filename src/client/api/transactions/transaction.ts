@@ -32,6 +32,7 @@ import {
   type ListPositions,
   type PopEnd,
 } from '../options/list-options.ts'
+import { checkEmptyRange } from '../reads/partition-bounds.ts'
 import type { SendRead } from '../reads/query.ts'
 import { lengthIn, popIn, rangeIn, type ListHost } from './transaction-lists.ts'
 import { encodeOperation, type AnyWriteOperation } from '../writes/operations.ts'
@@ -268,7 +269,9 @@ export class Transaction {
   scan(options: Partial<TransactionScan> = {}): Promise<KeyedEntry[]> {
     return this.call(async () => {
       SCAN_KEYS.require(options)
-      return (await this.scanning(options)).rows
+      const { rows, range } = await this.scanning(options)
+      if (rows.length === 0) await checkEmptyRange(this.core, range, options)
+      return rows
     })
   }
 

@@ -10,7 +10,7 @@ import { boundsOf, toKey, type KeyInput, type KeyRange } from '../../wire/keys.t
 import { actorField, type WriteOptions } from '../options/options.ts'
 import { markPartial } from './resolve.ts'
 import { scan } from '../reads/scan.ts'
-import { warnOfPartition } from '../reads/scan-warnings.ts'
+import { checkEmptyRange, checkPartition } from '../reads/partition-bounds.ts'
 
 /** Initial number of keys per batch. */
 const BATCH_KEYS = 1000
@@ -43,6 +43,13 @@ export async function deleteRange(
       'deleteRange needs partitionOf; to delete a prefix in all partitions, use deletePrefix',
     )
   }
+  const partitionOf = keyBytes(toKey(options.partitionOf, 'partitionOf'))
+  const bounds = { partitionOf, start: keyBytes(first), end: keyBytes(end) }
+  const checkBounds = (): void => {
+    const rule = core.dispatcher.routes.ruleOf(core.keyspaceOf(options))
+    if (rule !== undefined) checkPartition(bounds, rule)
+  }
+  checkBounds()
   let start = first
   let total: number | undefined = 0
   let batchKeys = BATCH_KEYS
@@ -52,7 +59,11 @@ export async function deleteRange(
     try {
       const { deleted, timestamp } = await deleteBatch(core, options, start, bound, keyspaceId)
       total = total === undefined || deleted === undefined ? undefined : total + deleted
-      if (bound === end) warnOfMissedKeys(core, options, total === 0)
+      if (bound === end && total === 0) {
+        // The rule of a new keyspace may have arrived only with the response.
+        checkBounds()
+        await checkEmptyRange(core, bounds, options)
+      }
       if (bound === end) return { deleted: total, timestamp }
       start = bound
     } catch (error) {
@@ -65,14 +76,6 @@ export async function deleteRange(
     keyspaceId ??= await keyspaceIdOf(core, options, start, end)
     bound = (await boundAfter(core, options, start, end, batchKeys)) ?? end
   }
-}
-
-function warnOfMissedKeys(core: ClientCore, options: DeleteRangeOptions, isEmpty: boolean): void {
-  const rule = core.dispatcher.routes.ruleOf(core.keyspaceOf(options))
-  if (rule === undefined) return
-  const { start, end } = boundsOf(options)
-  const partitionOf = keyBytes(toKey(options.partitionOf))
-  warnOfPartition({ partitionOf, start: keyBytes(start), end: keyBytes(end) }, rule, isEmpty)
 }
 
 function keyspaceIdOf(

@@ -43,9 +43,11 @@ export async function runQuery(
   const equals = []
   for (let at = 0; query.has(`equals${at}`); at++) equals.push(query.get(`equals${at}`)!)
   const texts = { equals, gte: query.get('gte') ?? undefined, lte: query.get('lte') ?? undefined }
-  const { rows, cursor, warning } = await kv.query(collection, index, {
+  const filter = filterOf(texts, reader)
+  reader.check()
+  const { rows, cursor } = await kv.query(collection, index, {
     keyspace,
-    ...filterOf(texts, reader),
+    ...filter,
     reverse: query.has('reverse'),
     cursor: reader.cursor,
     limit: PAGE_ROWS,
@@ -55,6 +57,5 @@ export async function runQuery(
   return {
     rows: rows.map((row) => ({ ...rowOf(row), cells: cellsOf(row.value) })),
     cursor: reader.nextCursor(cursor),
-    warning: warning ?? reader.warning ?? null,
   }
 }

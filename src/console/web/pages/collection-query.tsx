@@ -5,7 +5,7 @@ import type { CollectionRow, IndexRow } from '../../api/data.ts'
 import { queryOf, useApi } from '../lib/api.ts'
 import { count } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
-import { Badge, Card, Choice, Empty, Loaded } from '../parts/basics.tsx'
+import { Card, Choice, Empty, Loaded } from '../parts/basics.tsx'
 import { Rows } from './key-list.tsx'
 
 type Filter = Readonly<Record<string, string | undefined>>
@@ -44,13 +44,8 @@ export function QueryCard({ collection, index, query }: QueryProps): VNode {
         </Empty>
       ) : (
         <Loaded reply={reply}>
-          {({ rows, cursor, warning }) => (
+          {({ rows, cursor }) => (
             <>
-              {warning !== null && (
-                <p class="note">
-                  <Badge tone="warning">Warning</Badge> {warning}
-                </p>
-              )}
               {rows.length === 0 ? (
                 <Empty>No document matches.</Empty>
               ) : (

@@ -23,6 +23,7 @@ import {
   unknownCollection,
   unknownIndex,
 } from '../../../placement/state/collections.ts'
+import { boundsProblem, withinBoundType } from '../../../versions/indexes/bound-types.ts'
 import { encodeField, typeAt } from '../../../versions/indexes/field-values.ts'
 import type { IndexQuery, ValueBound } from '../../../versions/indexes/types.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
@@ -71,6 +72,8 @@ export function decodeQuery(
   const indexTitle = `index "${index.name}" of collection "${collection.name}"`
   const { prefix } = collection
   const filter = decodeFilter(context, request.filter ?? {}, index, indexTitle)
+  const problem = boundsProblem(filter)
+  if (problem !== undefined) throw invalid(problem)
   const query = { prefix, fields: index.fields, types: index.types, ...filter }
   const reverse = request.reverse ?? false
   const named = optionalKeyOf(context, request.partitionOf)
@@ -93,7 +96,7 @@ export function decodeQuery(
     keysOnly: request.keysOnly ?? false,
     reverse,
     anyReplica: false,
-    query: { ...query, after: cursor?.key, isLegacy: cursor?.isLegacy },
+    query: { ...withinBoundType(query), after: cursor?.key, isLegacy: cursor?.isLegacy },
     indexTitle,
   }
   return { page, floor: timestamp(Math.max(request.floor ?? 0, cursor?.at ?? 0)) }

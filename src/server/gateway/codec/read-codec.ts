@@ -139,6 +139,8 @@ export function decodeScan(
   const reverse = request.reverse ?? false
   const hasAfter = optionalKeyOf(context, request.after) !== ''
   const isKeyOrder = request.keyOrder === true || hasAfter || (reverse && named === '')
+  if (isKeyOrder && request.ringOrder === true)
+    throw invalid('ring_order excludes key_order, after, and reverse across partitions')
   const cursorScope = scanScope({ clusterId, keyspace, reverse }, bounds, named)
   const cursor = bytesOf(request.cursor)
   const keyCursor =
@@ -165,6 +167,20 @@ export function decodeScan(
     limit: Math.min(wanted === 0 ? SCAN_ROWS_DEFAULT : wanted, SCAN_ROWS_MAX),
     keysOnly: request.keysOnly ?? false,
     anyReplica: false,
+  }
+}
+
+/** A bound or a limit implies key order. A scan that has begun keeps the order of its cursor. */
+export function withDefaultOrder(
+  request: wire.ScanRequest.$Properties,
+): wire.ScanRequest.$Properties {
+  if (request.keyOrder === true || request.ringOrder === true) return request
+  const { prefix, start, end, limit } = request
+  const isBounded = Boolean(limit) || [prefix, start, end].some((bound) => bound?.length)
+  const [version] = bytesOf(request.cursor)
+  return {
+    ...request,
+    keyOrder: version === undefined ? isBounded : version === KEY_CURSOR_VERSION,
   }
 }
 

@@ -16,7 +16,6 @@ import type { TokenRange } from '../../../shard/descriptor.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { OrderedMerge } from './ordered-merge.ts'
 import { OrderedRound, type Remainder } from './ordered-round.ts'
-import { otherTypeWarning } from './other-types.ts'
 import type { PageReads } from './page-reads.ts'
 import { PAGE_BYTES } from './scan-cursors.ts'
 
@@ -70,15 +69,7 @@ export function readOrderedPage(reads: PageReads): void {
       const isLegacy = query?.isLegacy
       const cursor = key === undefined ? null : encodeKeyCursor(cursorScope!, { key, at, isLegacy })
       const page = { rows: held.map(encodeRow), cursor, readAt: at, keyspaceId: keyspace }
-      if (query !== undefined)
-        reads.respond({
-          query: {
-            ...page,
-            index,
-            currentOrder: !isLegacy,
-            warning: otherTypeWarning(reads.page, held),
-          },
-        })
+      if (query !== undefined) reads.respond({ query: { ...page, index, currentOrder: !isLegacy } })
       else reads.respond({ scan: { ...page, reverse, keyOrder: true } })
     },
   })
@@ -95,7 +86,6 @@ function queriedIndex({ query, token, at }: ScanPage): wire.CollectionIndex.$Pro
 export function countOrdered(reads: PageReads, limit: number): void {
   const { page } = reads
   let count = 0
-  let warning: string | null = null
   readRounds(reads, {
     held: [],
     // A count up to one page gains nothing from a complete walk.
@@ -103,14 +93,13 @@ export function countOrdered(reads: PageReads, limit: number): void {
     newMerge: () => new OrderedMerge(false, Math.min(page.limit, limit - count), PAGE_BYTES),
     take: (merge) => {
       count = Math.min(limit, count + merge.rows.length + merge.omitted)
-      warning ??= otherTypeWarning(page, merge.rows)
       reads.timeoutAdvice = `the count had reached ${count}: set a limit, or a longer timeout`
       // A write could otherwise make a long count start again when it is nearly done.
       const hasMore = count < limit && merge.completeTo !== undefined
       if (hasMore && reads.timestamp.currentAt) reads.abandonTimestamp()
       return hasMore
     },
-    end: () => respondWithCount(reads, count, warning),
+    end: () => respondWithCount(reads, count),
   })
 }
 
@@ -124,7 +113,7 @@ export function countPartition(reads: PageReads, limit: number): void {
       if (reply instanceof RingKvError) reads.fail(reply)
       else if (reads.adoptTimestamp(reply.readAt)) {
         const count = before + reply.rows.filter(({ key }) => isOfPartition(key)).length
-        if (reply.next === undefined || count === limit) respondWithCount(reads, count, null)
+        if (reply.next === undefined || count === limit) respondWithCount(reads, count)
         else readAfter(reply.next, count)
       }
     })
@@ -132,9 +121,9 @@ export function countPartition(reads: PageReads, limit: number): void {
   reads.whenRoomFor(1, () => readAfter(undefined, 0))
 }
 
-function respondWithCount(reads: PageReads, count: number, warning: string | null): void {
+function respondWithCount(reads: PageReads, count: number): void {
   const { at: readAt, keyspace: keyspaceId } = reads.page
-  reads.respond({ count: { count, readAt, keyspaceId, warning } })
+  reads.respond({ count: { count, readAt, keyspaceId } })
 }
 
 function readRounds(reads: PageReads, consumer: Consumer): void {

@@ -10,6 +10,7 @@ import {
   decodeBatchGet,
   decodeGet,
   decodeScan,
+  withDefaultOrder,
   encodeRow,
   type PointRead,
   type ScanPage,
@@ -99,7 +100,11 @@ export class GatewayReads {
   /** Reads one page from as many shards as needed, all at the same timestamp. */
   scan(from: Requester, request: wire.Request, body: wire.ScanRequest.$Properties): void {
     const { context } = this
-    const page = decodeScan(context.cluster, body, context.options.clusterId)
+    // The SDK chooses the order itself, and its limit is only the size of a page.
+    const hasDefaultOrder =
+      from.client === '' && hasFeature(context.cluster.view, 'orderedByDefault')
+    const ordered = hasDefaultOrder ? withDefaultOrder(body) : body
+    const page = decodeScan(context.cluster, ordered, context.options.clusterId)
     const isKeyOrder = page.cursorScope !== undefined
     if (isKeyOrder) requireFeature(context.cluster.view, 'keyIndex', 'a scan in key order')
     if (page.reverse) requireFeature(context.cluster.view, 'reverseScans', 'a reverse scan')

@@ -20,13 +20,16 @@ export function partitionKeyOf(request: ApiRequest<Partition>): Uint8Array | nul
   return keyBytes(keyOfPartition(query.partition as Key, rule))
 }
 
-/** The warning if the keys spell the request's `partition` differently. It never fails. */
-export async function partitionWarning(
+/**
+ * Call it after an empty result. A check that cannot finish passes.
+ * @throws RingKvError INVALID_ARGUMENT if the keys spell the request's `partition` differently
+ */
+export async function checkEmptyPartition(
   request: ApiRequest<Partition & Selection>,
-): Promise<string | undefined> {
+): Promise<void> {
   const { exchange, keyspace, query } = request
   const stored = exchange.options.cluster.view.keyspaceNamed(keyspace)
-  if (query.partition === undefined || stored === undefined) return undefined
+  if (query.partition === undefined || stored === undefined) return
   const collection = collectionNamed(stored, query.collection ?? '')
   const prefix = collection?.prefix ?? keyOfBytes(bytesOfParameter(query.prefix) ?? Buffer.of())
   const name = query.partition as Key
@@ -38,10 +41,11 @@ export async function partitionWarning(
     return exchange.ask('countPartition', keys, ({ count }) => Boolean(count!.count), timeoutMs)
   }
   const named = { selected: name, given: name, prefix, rule: stored.partition }
-  return findMisnaming(named, hasKeys).catch((error: unknown) => {
+  const problem = await findMisnaming(named, hasKeys).catch((error: unknown) => {
     if (error instanceof RingKvError) return undefined
     throw error
   })
+  if (problem !== undefined) throw invalid(problem)
 }
 
 /** @throws RingKvError INVALID_ARGUMENT, NOT_FOUND, PERMISSION_DENIED */

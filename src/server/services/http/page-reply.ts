@@ -2,10 +2,10 @@
 import type { FilterReader } from '../../../model/filter-reader.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOfBase64 } from '../../../versions/json/notation.ts'
-import { partitionWarning } from './collection-prefix.ts'
+import { checkEmptyPartition } from './collection-prefix.ts'
 import { jsonText, RawJson } from './json-writer.ts'
 import { opaqueText } from './notation.ts'
-import { jsonReply, warningsOf, type Reply } from './replies.ts'
+import { jsonReply, type Reply } from './replies.ts'
 import { rowOf } from './results.ts'
 import type { ApiRequest } from './route.ts'
 
@@ -31,7 +31,6 @@ export async function pageReply(
   const { exchange } = call
   const { limit = PAGE_ROWS_DEFAULT, cursor: start = '' } = call.query
   const rows: RawJson[] = []
-  const warnings = [filter?.warning]
   let cursor = bytesOfBase64(filter?.cursor ?? start, 'cursor')
   // A range with many deleted keys could otherwise time out at every attempt.
   const lastRequestMs = exchange.leftMs / 2
@@ -48,10 +47,10 @@ export async function pageReply(
           bytes += text.length
         }
         cursor = Buffer.from(page.cursor ?? [])
-        if (response.query?.warning) warnings.push(response.query.warning)
         return page.readAt ?? 0
       },
     )
+    filter?.check()
     total += bytes
     const wantsMore = cursor.length > 0 && rows.length < limit && total < PAGE_BYTES
     if (
@@ -61,13 +60,12 @@ export async function pageReply(
       exchange.reserve(bytes)
     )
       continue
-    if (rows.length === 0) warnings.push(await partitionWarning(call))
+    if (rows.length === 0) await checkEmptyPartition(call)
     const next = opaqueText(cursor)
     return jsonReply({
       rows,
       cursor: filter?.nextCursor(next) ?? next ?? null,
       readAt,
-      ...warningsOf(warnings),
     })
   }
 }

@@ -7,10 +7,10 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import { collectionNamed } from '../../../placement/state/collections.ts'
 import { JsonReader } from '../../../versions/json/reader.ts'
 import { canonicalValue } from '../../gateway/codec/query-codec.ts'
-import { partitionKeyOf, partitionWarning, prefixOf } from './collection-prefix.ts'
+import { checkEmptyPartition, partitionKeyOf, prefixOf } from './collection-prefix.ts'
 import type { Exchange } from './exchange.ts'
 import { pageReply } from './page-reply.ts'
-import { JSON_TYPE, jsonReply, warningsOf } from './replies.ts'
+import { JSON_TYPE, jsonReply } from './replies.ts'
 import { countQuery, indexQuery } from './request-schemas.ts'
 import * as responses from './response-schemas.ts'
 import { KEYSPACE_PATH, type Route } from './route.ts'
@@ -59,12 +59,10 @@ export const countRoute: Route<CountQuery> = {
     const partitionOf = partitionKeyOf(call)
     const request = { keyspace, ...selection, ...keys, partitionOf, limit }
     const kind = partitionOf ? 'countPartition' : 'count'
-    const { count, readAt, warning } = await exchange.ask(kind, request, (reply) => reply.count!)
-    return jsonReply({
-      count: count ?? 0,
-      readAt: readAt ?? 0,
-      ...warningsOf([reader.warning, warning, count ? undefined : await partitionWarning(call)]),
-    })
+    const { count, readAt } = await exchange.ask(kind, request, (reply) => reply.count!)
+    reader.check()
+    if (!count) await checkEmptyPartition(call)
+    return jsonReply({ count: count ?? 0, readAt: readAt ?? 0 })
   },
 }
 

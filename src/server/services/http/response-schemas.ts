@@ -29,7 +29,7 @@ export const row = z
 
 const warnings = z
   .array(z.string())
-  .describe('What the request probably does not do as meant. Absent if there is nothing.')
+  .describe('The parts of a definition that were not applied. Absent if there are none.')
   .optional()
 
 export const written = z.object({
@@ -86,7 +86,6 @@ export const page = z.object({
     .nullable()
     .describe('Continues the scan in the same snapshot; null at its end.'),
   readAt: timestamp,
-  warnings,
 })
 
 export const queryPage = page.extend({
@@ -96,7 +95,7 @@ export const queryPage = page.extend({
     .describe('Continues the query at a new timestamp; null at its end.'),
 })
 
-export const counted = z.object({ count, readAt: timestamp, warnings })
+export const counted = z.object({ count, readAt: timestamp })
 
 export const history = z.object({
   rows: z.array(row).describe('Newest first.'),

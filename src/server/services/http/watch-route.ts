@@ -12,7 +12,7 @@ import {
   type Polled,
 } from '../../../net/wire/synced-watch.ts'
 import { bytesOfBase64 } from '../../../versions/json/notation.ts'
-import { partitionKeyOf, partitionWarning, prefixOf } from './collection-prefix.ts'
+import { checkEmptyPartition, partitionKeyOf, prefixOf } from './collection-prefix.ts'
 import type { Exchange } from './exchange.ts'
 import { jsonText } from './json-writer.ts'
 import { EVENTS_TYPE } from './media-types.ts'
@@ -85,7 +85,7 @@ async function watch(request: ApiRequest<WatchQuery>): Promise<Reply | undefined
   const { scheduler, timeouts } = exchange.options
   const body = { ...watchRequestOf(request), prefix: await prefixOf(request) }
   const resumedAt = opaqueText(body.token)
-  const warning = resumedAt === undefined ? await partitionWarning(request) : undefined
+  if (resumedAt === undefined) await checkEmptyPartition(request)
   const next = (request.query.initial === true ? syncedEvents : plainEvents)(exchange, body)
   request.detach()
   // The first response of a new watch has no changes, so no change precedes the first id.
@@ -95,8 +95,7 @@ async function watch(request: ApiRequest<WatchQuery>): Promise<Reply | undefined
   responder.open(HEADERS)
   const comments = scheduler.every(timeouts.commentMs, () => responder.writeIfIdle(':\n\n'))
   try {
-    const comment = warning === undefined ? '' : `: warning: ${warning}\n`
-    await responder.write(`${comment}retry: ${RECONNECT_MS}\n${start}${first}`)
+    await responder.write(`retry: ${RECONNECT_MS}\n${start}${first}`)
     while (exchange.connected) await responder.write(await next(0))
   } catch (error) {
     if (!(error instanceof RingKvError)) throw error

@@ -1,6 +1,5 @@
 /** A `partition` that selects nothing, because the keys spell it differently. */
 import assert from 'node:assert/strict'
-import sinon from 'sinon'
 import {
   orderedKey,
   type Collection,
@@ -42,17 +41,16 @@ const SPELLINGS: Record<string, Spelling> = {
   },
 }
 
+const REFUSAL = { code: 'INVALID_ARGUMENT', message: /as the keys spell it/ }
+
 describe('a misnamed partition', () => {
   let data: OrderedData
-  let emitWarning: sinon.SinonStub
   let collections = 0
 
   const run = <Value>(promise: Promise<Value>) => data.run(promise)
   const inTransaction = (read: (tx: Transaction) => Promise<unknown>, isSnapshot = false) =>
     data.kv.transact(read, isSnapshot ? { consistency: 'snapshot' } : {})
-  const warnings = () => emitWarning.args.map(([, { code }]) => code as string)
 
-  /** A warning is emitted once for each prefix. */
   function define(keyspace = 'default'): Promise<Seats> {
     const name = `seat${collections++}`
     const definition = { keyspace, prefix: `${name}:`, indexes: { byN: ['/n'] } } as const
@@ -63,7 +61,7 @@ describe('a misnamed partition', () => {
     const consumed = (async () => {
       while ((await items.next()).done !== true);
     })()
-    await data.kv.core.pause(3000, undefined)
+    await Promise.race([consumed, data.kv.core.pause(3000, undefined)])
     await Promise.all([items.return(), consumed])
   }
 
@@ -76,6 +74,11 @@ describe('a misnamed partition', () => {
     list: (seats, partition) => seats.list({ partition }),
     watch: (seats, partition) => watchFor(seats.watch({ partition })),
     watchQuery: (seats, partition) => watchFor(seats.watchQuery('byN', { partition })),
+    'first result of watchQuery': async (seats, partition) => {
+      const results = seats.watchQuery('byN', { partition })
+      await results.next()
+      await results.return()
+    },
     'strict query': (seats, partition) =>
       inTransaction((tx) => seats.query('byN', { tx, partition })),
     'strict count': (seats, partition) => inTransaction((tx) => seats.count({ tx, partition })),
@@ -88,13 +91,7 @@ describe('a misnamed partition', () => {
     const partition = { kind: wire.PartitionRule.Kind.KIND_FIRST, parts: 2, separator: ':' }
     await run(new RigAdmin(data.cluster).call('CreateKeyspace', { name: 'first', partition }))
   })
-  beforeEach(() => {
-    emitWarning = sinon.stub(process, 'emitWarning')
-  })
-  afterEach(() => {
-    sinon.restore()
-    data.cluster.assertHealthy()
-  })
+  afterEach(() => data.cluster.assertHealthy())
 
   for (const [what, { keyspace, id, wrong, right }] of Object.entries(SPELLINGS)) {
     it(`fails a transaction that checks a limit and writes keys with ${what}`, async () => {
@@ -103,22 +100,18 @@ describe('a misnamed partition', () => {
         inTransaction(async (tx) => {
           if ((await seats.count({ tx, partition })) < 2) await seats.put(id(n), { n }, { tx })
         })
-      const refusal = { code: 'INVALID_ARGUMENT', message: /as the keys spell it/ }
-      await assert.rejects(run(take(wrong, 0)), refusal)
+      await assert.rejects(run(take(wrong, 0)), REFUSAL)
       for (const n of [1, 2, 3]) await run(take(right(seats.prefix), n))
-      assert.deepEqual([await run(seats.count()), warnings()], [2, []])
+      assert.equal(await run(seats.count()), 2)
     })
 
-    it(`causes a warning in every read of keys with ${what}`, async () => {
+    it(`fails every read of keys with ${what}`, async () => {
       for (const [name, read] of Object.entries(READS)) {
         const seats = await define(keyspace)
-        emitWarning.resetHistory()
         await run(read(seats, wrong))
         await run(seats.put(id(1), { n: 1 }))
         await run(read(seats, right(seats.prefix)))
-        assert.deepEqual(warnings(), [], name)
-        await run(read(seats, wrong))
-        assert.deepEqual(warnings(), ['RINGKV_PARTITION_MISMATCH'], name)
+        await assert.rejects(run(read(seats, wrong)), REFUSAL, name)
       }
     })
   }
@@ -127,11 +120,11 @@ describe('a misnamed partition', () => {
     const [queried, watched] = [await define('first'), await define()]
     await run(queried.put('acme:1', { n: 1 }))
     const other = await data.sdk.connect('bob')
-    await run(other.query(queried.name, 'byN', { keyspace: 'first', partition: 'acme' }))
-    const watching = watchFor(watched.watch({ partition: 'A B' }))
+    const query = other.query(queried.name, 'byN', { keyspace: 'first', partition: 'acme' })
+    await assert.rejects(run(query), /"seat\d+:acme"/)
+    const watching = assert.rejects(watchFor(watched.watch({ partition: 'A B' })), /"A\$20B"/)
     await data.cluster.time.pass(1000)
     await run(Promise.all([watching, watched.put(tagged('A B')(1), { n: 1 })]))
-    assert.match(emitWarning.args.join(), /"seat\d+:acme".*"A\$20B"/)
   })
 
   it('is not suspected if both spellings are partitions in use', async () => {
@@ -145,7 +138,7 @@ describe('a misnamed partition', () => {
     await run(inTransaction(move))
     await run(seats.put('{7}1', { n: 2 }))
     assert.equal(await run(seats.count('byN', { partition: '7', equals: [1] })), 0)
-    assert.deepEqual([await run(seats.count({ partition: '7' })), warnings()], [1, []])
+    assert.equal(await run(seats.count({ partition: '7' })), 1)
   })
 
   for (const [keyspace, id, partition] of [
@@ -160,7 +153,7 @@ describe('a misnamed partition', () => {
     (name: string, prefix: string) => Partition,
   ][]) {
     const example = `${id('A B', 1)} in ${JSON.stringify(partition('A B', 'seat:'))} of ${keyspace}`
-    it(`warns once of ids without a tag, with advice that works: ${example}`, async () => {
+    it(`refuses ids without a tag, with advice that works: ${example}`, async () => {
       const seats = await define(keyspace)
       const take = (named: Partition, key: string) =>
         run(
@@ -169,11 +162,8 @@ describe('a misnamed partition', () => {
               await seats.put(key, { n: 1 }, { tx })
           }),
         )
-      for (const name of ['Acme Inc', 'Bolt'])
-        for (const n of [1, 2]) await take(partition(name, seats.prefix), id(name, n))
-      assert.deepEqual(warnings(), ['RINGKV_PARTITION_MISMATCH'])
-      assert.match(
-        emitWarning.args.join(),
+      await assert.rejects(
+        take(partition('Acme Inc', seats.prefix), id('Acme Inc', 1)),
         /put a tag into the id.*partition: \{ tag: "Acme Inc" \}/,
       )
       for (const n of [1, 2, 3]) await take({ tag: 'Acme Inc' }, tagged('Acme Inc')(n))
@@ -203,15 +193,13 @@ describe('a misnamed partition', () => {
     }
   })
 
-  it('causes a warning if a transaction writes the name without braces', async () => {
+  it('fails a transaction that writes the name without braces', async () => {
     const seats = await define()
     const take = (id: string) => async (tx: Transaction) => {
       await seats.count({ tx, partition: 'acme' })
       await seats.put(id, { n: 1 }, { tx })
     }
     await run(inTransaction(take('acmes')))
-    assert.deepEqual(warnings(), [])
-    await run(inTransaction(take('acme:1')))
-    assert.deepEqual(warnings(), ['RINGKV_PARTITION_MISMATCH'])
+    await assert.rejects(run(inTransaction(take('acme:1'))), /has no tag/)
   })
 })

@@ -332,7 +332,7 @@ describe('queries, counts and lists in a transaction', () => {
         : kv.transact((tx) => tagged.query('byN', { tx, limit: 1, cursor }))
     assert.equal(await run(pages(alternately)), '1,2,3')
     const elsewhere = kv.transact((tx) => tagged.count({ tx, partition: 'bob' }))
-    await assert.rejects(run(elsewhere), /omit the option partition /)
+    await assert.rejects(run(elsewhere), /name no partition/)
     await assert.rejects(run(kv.transact((tx) => kv.query('ada', 'byN', tx as never))), /handle/)
   })
 

@@ -14,6 +14,7 @@ import type {
 } from '../../../../src/client/index.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../../../cluster/rig/rig-sdk.ts'
+import { accepted } from '../../../cluster/rig/query-model.ts'
 
 type Result = WatchQueryResult<CollectionRow<object>>
 
@@ -154,7 +155,7 @@ describe('a live query', () => {
       const [index, filter] = pick<[string, WatchQueryOptions]>([
         ['byN', {}],
         ['byN', { equals: [pick(values)] }],
-        ['byN', { [pick(['gt', 'gte', 'lt', 'lte'])]: pick(values) }],
+        ['byN', accepted({ [pick(['gt', 'gte', 'lt', 'lte'])]: pick(values) })],
         ['byN', { startsWith: pick(['a', 'x'.repeat(2999)]) }],
         ['byTag', { equals: [pick(values)] }],
       ])
@@ -169,7 +170,6 @@ describe('a live query', () => {
       loop().catch(() => (state.shown = 'ended'))
       return state
     })
-    sinon.stub(process, 'emitWarning')
     for (let round = 0; round < 14; round++) {
       const document = { n: pick(values), tags: [pick(values), pick(values)] }
       await write({ [pick(['a', 'b', 'c', 'd', 'e'])]: pick([document, document, null]) })

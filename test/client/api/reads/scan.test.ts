@@ -36,7 +36,7 @@ async function collect(fake: FakeCluster, options: ScanOptions): Promise<KeyedEn
 describe('client: scans', () => {
   it('read all pages at the timestamp of the first', async () => {
     const fake = cluster(25)
-    const rows = await collect(fake, { prefix: 'k' })
+    const rows = await collect(fake, { prefix: 'k', order: 'ring' })
     assert.deepEqual(
       rows.map(({ key }) => key),
       Array.from({ length: 25 }, (_, i) => `k${i}`),

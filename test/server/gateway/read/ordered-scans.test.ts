@@ -3,10 +3,12 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { SeededRandom } from '../../../../src/base/random.ts'
 import type { ScanPageOptions } from '../../../../src/client/index.ts'
+import { KV_SERVICE } from '../../../../src/net/grpc/services.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { KeyIndex } from '../../../../src/server/common/indexes/key-index.ts'
 import { createKeyspace } from '../../../../src/server/services/admin/keyspaces.ts'
 import { keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
+import { RigGrpc } from '../../../cluster/rig/rig-grpc.ts'
 import { releaseAt } from '../../../cluster/rig/releases.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'
 
@@ -70,7 +72,7 @@ describe('a scan in key order', () => {
       const read = await data.rowsRead(() => page(options))
       assert(read >= 40 && read < 300, `${read} rows`)
     }
-    const read = await data.rowsRead(() => data.scan({ prefix: 'other:0001' }))
+    const read = await data.rowsRead(() => data.scan({ prefix: 'other:0001', order: 'ring' }))
     assert(read >= 20 && read < 100, `${read} rows`)
   })
 
@@ -141,23 +143,57 @@ describe('a scan in key order', () => {
     assert.ok(scan!.partition)
   })
 
-  it('warns once about a limit in ring order, and about a partition without the prefix', async () => {
-    const warn = sinon.stub(process, 'emitWarning')
-    await data.scan({ start: 'user:', limit: 2, order: 'key' })
-    await data.scan({ partitionOf: '{ada}', prefix: 'note:' })
-    await data.scan({ prefix: 'user:', limit: 2, order: 'ring' })
-    await data.scan({ prefix: '{ada}:', limit: 2 })
-    await data.scan({ prefix: 'nothing:', limit: 2 })
-    assert.equal(warn.callCount, 0)
-    for (let round = 0; round < 2; round++) {
-      await data.scan({ start: 'user:', limit: 2 })
-      await data.scan({ partitionOf: 'user:00001', prefix: 'other:' })
-      await data.scan({ prefix: 'user:', limit: 2 })
+  it('is the default with a bound or a limit, in the SDK and in gRPC', async () => {
+    const grpc = new RigGrpc(data.cluster.running[0]!, 10_000)
+    const pagesOf = async (request: object, pagesMax: number): Promise<string[]> => {
+      const keys: string[] = []
+      let cursor: Uint8Array = Buffer.of()
+      do {
+        const response = await data.run(grpc.call(KV_SERVICE.ScanPage, { ...request, cursor }))
+        keys.push(...response.rows.map(({ key }) => String(key)))
+        cursor = response.cursor
+      } while (cursor.length > 0 && --pagesMax > 0)
+      return keys
     }
-    assert.deepEqual(
-      warn.args.map(([, options]) => (options as { code: string }).code),
-      ['RINGKV_RING_ORDER_PAGING', 'RINGKV_PARTITION_MISMATCH', 'RINGKV_RING_ORDER_LIMIT'],
-    )
+    const sorted = [...data.live].sort()
+    for (const bounds of [{ prefix: 'user:0' }, { start: 'user' }, { end: 'other:00040' }, {}]) {
+      const { prefix = '', start = '', end = '\xff' }: Record<string, string | undefined> = bounds
+      const keys = sorted.filter((key) => key.startsWith(prefix) && key >= start && key < end)
+      const bytes = Object.fromEntries(
+        Object.entries(bounds).map(([name, key]) => [name, Buffer.from(key)]),
+      )
+      assert.deepEqual(await data.scan({ ...bounds, limit: 14 }), keys.slice(0, 14))
+      assert.deepEqual(await pagesOf({ ...bytes, limit: 7 }, 2), keys.slice(0, 14))
+      if (keys.length === sorted.length) continue
+      assert.deepEqual([await data.scan(bounds), await pagesOf(bytes, Infinity)], [keys, keys])
+      const ring = await data.scan({ ...bounds, order: 'ring' })
+      assert.notDeepEqual(ring, keys)
+      assert.deepEqual(await pagesOf({ ...bytes, ringOrder: true }, Infinity), ring)
+    }
+  })
+
+  it('refuses a partition that leaves out the keys of the prefix, but not an empty one', async () => {
+    const { kv } = data
+    const calls: ((range: { partitionOf: string; prefix: string }) => Promise<unknown>)[] = [
+      (range) => kv.scan(range).next(),
+      (range) => kv.scanPage(range),
+      (range) => kv.transact((tx) => tx.scan(range)),
+      (range) => kv.deleteRange(range),
+    ]
+    await data.put(['note:{ada}:1'])
+    for (const call of calls) {
+      for (const [partitionOf, prefix] of [
+        ['{bob}', 'note:{ada}:'],
+        ['user:00001', 'user:'],
+        ['user:00001', 'other:'],
+      ] as const)
+        await assert.rejects(data.run(call({ partitionOf, prefix })), { code: 'KEY_INVALID' })
+      for (const partitionOf of ['bob', '{bob}'])
+        for (const prefix of ['note:', 'nothing:']) await data.run(call({ partitionOf, prefix }))
+    }
+    const watch = kv.watch({ partitionOf: 'user:00001', prefix: 'user:' })
+    await assert.rejects(data.run(watch.next()), { code: 'KEY_INVALID' })
+    assert.notEqual(await data.run(kv.get('user:00001')), undefined)
   })
 
   it('finds the keys that deletePrefix deletes, and no others', async () => {

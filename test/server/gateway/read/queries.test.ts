@@ -97,9 +97,9 @@ describe('queries and counts', () => {
     const filters: [IndexName, ModelQuery][] = [
       ['mine', {}],
       ['mine', { equals: ['ada'] }],
-      ['mine', { equals: [null], gt: false, lte: 'a' }],
+      ['mine', { equals: [null], gt: '', lte: 'é' }],
       ['mine', { equals: ['ada', { a: 1 }] }],
-      ['byLabel', { equals: ['bug'], gte: 0, lt: 'é' }],
+      ['byLabel', { equals: ['bug'], gte: 0 }],
       ['byRank', { startsWith: 'a' }],
       ['byRank', { startsWith: '' }],
       ['byRank', { lte: null }],
@@ -118,6 +118,51 @@ describe('queries and counts', () => {
     }
     assert.deepEqual(await all('byRank', { gt: 1, lt: 0 }), [])
     assert.deepEqual(await all('mine', { limit: 5, pageRows: 3 }), expected('mine').slice(0, 5))
+  })
+
+  it('select only the type of a bound, also from own writes, and refuse other ranges', async () => {
+    const ranks = [
+      null,
+      false,
+      true,
+      -1e308,
+      0,
+      1e308,
+      '',
+      ' ',
+      '100',
+      [],
+      [null],
+      [{}],
+      {},
+      { ' ': 0 },
+      { a: 1 },
+    ]
+    const definition = { prefix: '{mixed}', indexes: { byRank: ['/rank'] }, wait: true }
+    const mixed = await data.run(data.kv.defineCollection('mixed', definition))
+    const documents = [{}, ...ranks.map((rank) => ({ rank }))] as JsonObject[]
+    const rows = documents.map((value, at) => ({ key: `{mixed}${10 + at}`, value }))
+    await data.run(data.kv.batchPut(rows))
+    const keysOf = (page: { rows: { key: string }[] }) => page.rows.map(({ key }) => key)
+    for (const bound of ranks) {
+      for (const name of bound === null ? ['gte', 'lte'] : ['gt', 'gte', 'lt', 'lte']) {
+        const filter = { [name]: bound }
+        const keys = modelQuery(rows, ['/rank'], filter).map(({ row }) => row.key)
+        const rewritten = data.kv.transact((tx) => {
+          for (const { key, value } of rows) tx.put(key, value)
+          return mixed.query('byRank', { ...filter, tx })
+        })
+        const what = JSON.stringify(filter)
+        assert.deepEqual(keysOf(await data.run(rewritten)), keys, what)
+        assert.deepEqual(keysOf(await data.run(mixed.query('byRank', filter))), keys, what)
+        assert.equal(await data.run(mixed.count('byRank', filter)), keys.length, what)
+      }
+    }
+    assert.equal(await data.run(mixed.count('byRank', { lt: 1 })), 2)
+    for (const filter of [{ gt: null }, { lt: null }, { gte: 0, lt: 'a' }, { gte: [], lt: {} }])
+      await assert.rejects(data.run(mixed.query('byRank', filter)), /only its own type/)
+    await data.run(data.kv.deletePrefix('{mixed}'))
+    await data.run(data.kv.dropCollection('mixed'))
   })
 
   it('fill a page in further rounds if the nodes return too few rows', async () => {

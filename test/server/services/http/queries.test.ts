@@ -27,7 +27,7 @@ describe('queries and counts over HTTP', () => {
     assert.equal(await idsOf(MINE), '3201')
     assert.equal(await idsOf(`${ADA}&reverse=true`), '102')
     assert.equal(await idsOf(`${ADA}&gt=1&lte=3.0`), '0')
-    assert.equal(await idsOf(`${ADA}&gte=1&lt=%22a%22`), '20')
+    assert.equal(await idsOf(`${ADA}&gte=1`), '20')
     assert.equal(await idsOf(`${ADA}&startsWith=a+%22`), '1')
     const { rows, cursor } = (await api.ok(`GET /query?${ADA}&limit=1`)).json
     assert.deepEqual(rows[0].value, { json: { owner: 'ádá', rank: 1 } })
@@ -75,18 +75,15 @@ describe('queries and counts over HTTP', () => {
     assert.equal(raw.received.match(/event: put/g)?.length, 1)
   })
 
-  it('warn of an empty partition that the keys spell differently', async () => {
+  it('refuse an empty partition that the keys spell differently', async () => {
     await api.ok(`PUT /keys/issue:${encodeURIComponent('{A$20B}#1')}`, { owner: 'ada' })
-    for (const route of [`query?${MINE}`, `count?${MINE}`, 'count?prefix=is', 'scan?prefix=is']) {
-      const warningsFor = async (name: string) =>
-        (await api.ok(`GET /${route}&partition=${name}`)).json.warnings as string[] | undefined
-      assert.match(String(await warningsFor('A%20B')), /are in the partition "A\$20B"/, route)
-      for (const name of ['A$20B', 'B%20C']) assert.equal(await warningsFor(name), undefined)
+    const reads = [`query?${MINE}`, `count?${MINE}`, 'count?prefix=is', 'scan?prefix=is']
+    for (const route of [...reads, 'watch?collection=issues']) {
+      const refusal = await api.send(`GET /${route}&partition=A%20B`)
+      assertProblem(refusal, 400, 'INVALID_ARGUMENT', /are in the partition "A\$20B"/)
     }
-    const raw = await api.connect()
-    raw.socket.write(`GET ${BASE}/watch?collection=issues&partition=A%20B HTTP/1.0\r\n\r\n`)
-    await api.until(() => raw.received.includes('retry:'))
-    assert.match(raw.received, /^: warning: .*"A\$20B"/m)
+    for (const route of reads)
+      for (const name of ['A$20B', 'B%20C']) await api.ok(`GET /${route}&partition=${name}`)
   })
 
   it('reject bad parameters', async () => {

@@ -7,8 +7,8 @@ describe('a collection with typed fields over HTTP', () => {
   let api: ApiRig
 
   const query = (filter: string): string => `GET /query?collection=c&index=${filter}`
-  const warningsOf = async (line: string, body?: object): Promise<string> =>
-    String((await api.ok(line, body)).json.warnings ?? '')
+  const refuses = async (message: RegExp, line: string, body?: object): Promise<void> =>
+    assertProblem(await api.send(line, body), 400, 'INVALID_ARGUMENT', message)
 
   beforeEach(async () => {
     api = rigs.current
@@ -72,11 +72,15 @@ describe('a collection with typed fields over HTTP', () => {
     assert.equal((await api.ok(`${line}&cursor=${cursor}`)).json.rows[0].key, 'c:2')
   })
 
-  it('warns of ranges on a field without a type', async () => {
-    assert.match(await warningsOf(query('plain&lt=%22x%22')), /has a type/)
-    assert.match(await warningsOf('GET /count?collection=c&index=plain&gt=5'), /has a type/)
-    assert.match(await warningsOf(query('plain&gt=%221999-03-01T00:00Z%22')), /as text/)
-    assert.equal(await warningsOf(query('plain&gt=%221999-03-01T00:00:00.000Z%22')), '')
+  it('selects by the type of the bound on a field without a type, and refuses a time', async () => {
+    const count = async (filter: string) =>
+      (await api.ok(`GET /count?collection=c&index=plain&${filter}`)).json.count as number
+    assert.deepEqual([await count('lt=%22x%22'), await count('gt=5')], [2, 0])
+    assert.equal(await count('gt=%221999-03-01T00:00:00.000Z%22'), 1)
+    for (const bound of ['1999-03-01T00:00Z', 'now', '-1h']) {
+      await refuses(/as text/, query(`plain&gt=%22${bound}%22`))
+      await refuses(/as text/, `GET /count?collection=c&index=plain&lt=%22${bound}%22`)
+    }
   })
 
   it('refuses a JSON object that is sent to a collection as text', async () => {
@@ -98,28 +102,31 @@ describe('a collection with typed fields over HTTP', () => {
     assert.deepEqual((await api.ok('GET /collections/c')).json, shown)
   })
 
-  it('warns of fields, rules and prefixes that will match nothing', async () => {
-    const define = (body: object) => warningsOf('PUT /collections/c', body)
-    for (const [at, field] of [
-      '/at desc',
-      '/at:DESC',
-      '/who /state',
-      '/a,/b',
-      '/at:time',
-      '/tags[]',
-      '/a/',
-    ].entries())
-      assert.match(await define({ indexes: { [`i${at}`]: [field] } }), /exactly such names/, field)
-    for (const merge of [
-      { '/a=max,/b': 'max' },
-      { '/a': 'key:/id' },
-      { '/a': 'lww', '/a/b': 'max' },
-    ])
-      assert.match(await define({ merge }), /the merge rule for/)
-    assert.match(await warningsOf('PUT /collections/u', { prefix: 'user:*' }), /not a pattern/)
-    assert.match(await warningsOf('PUT /collections/q', { prefix: '“q:”' }), /quotation marks/)
+  it('refuses new fields, rules and prefixes that will match nothing, unless told not to', async () => {
+    const fields = ['/at desc', '/at:DESC', '/who /state', '/a,/b', '/at:time', '/tags[]', '/a/']
+    const mistakes: (readonly [RegExp, string, object])[] = [
+      ...fields.map(
+        (field, at) => [/exactly such/, 'c', { indexes: { [`i${at}`]: [field] } }] as const,
+      ),
+      [/the merge rule for/, 'c', { merge: { '/a=max,/b': 'max' } }],
+      [/the merge rule for/, 'c', { merge: { '/a': 'key:/id' } }],
+      [/not a pattern/, 'u', { prefix: 'user:*' }],
+      [/quotation marks/, 'q', { prefix: '“q:”' }],
+    ]
+    for (const [message, name, body] of mistakes) {
+      const line = `PUT /collections/${name}`
+      // The second refusal shows that the first has stored nothing.
+      for (let round = 0; round < 2; round++) await refuses(message, line, body)
+      await api.ok(line, { ...body, exactNames: true })
+      await api.ok(line, body)
+    }
+    const hidden = { merge: { '/a': 'lww', '/a/b': 'max' }, exactNames: true }
+    await refuses(/never applies/, 'PUT /collections/c', hidden)
     const merge = { '/*': 'lww', '/items': 'key:sku', '/items/*/qty': 'counter' }
-    assert.equal(await define({ merge, indexes: { fine: ['/desc', '/first name', '/a/*/b'] } }), '')
+    await api.ok('PUT /collections/c', {
+      merge,
+      indexes: { fine: ['/desc', '/first name', '/a/*/b'] },
+    })
   })
 
   it('applies the rules of a write whose members are sorted', async () => {
