@@ -43,7 +43,7 @@ export class IssueValues {
 
   constructor(seed: number) {
     const some = (values: fc.Arbitrary<JsonData>): JsonData[] =>
-      fc.sample(values, { seed: seed++, numRuns: 8, unbiased: true })
+      fc.sample(fc.noBias(values), { seed: seed++, numRuns: 8 })
     const number = some(fc.oneof(anyDouble, anyDouble, anyInt64))
     const string = [...some(fc.oneof(anyText, aLongText)), `${LONG}a`, `${LONG}b`]
     const time = some(aTime)
