@@ -34,7 +34,7 @@ insecure: true
 - \`SIZE\` is a number with \`B\`, \`KiB\`, \`MiB\`, \`GiB\` or \`TiB\`, such as \`64MiB\`. A number without a
   unit means bytes.
 - A value shown with \`…\` is a list or a mapping in the file, or the same text as for the flag.
-- Paths may start with \`~/\`. The file may be encoded in UTF-8 or UTF-16.`
+- Paths may start with \`~/\`. The file must be UTF-8.`
 
 const CLUSTER_SETTINGS = `
 The placement group stores these settings, and they apply to all nodes without a restart. Show them

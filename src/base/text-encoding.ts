@@ -1,30 +1,21 @@
-/** Text files as editors save them: UTF-8 or UTF-16, with or without a byte order mark. */
+/** Text is UTF-8. Invalid bytes are refused, since replacing them would store other text. */
+import { invalid } from './errors.ts'
 
-export interface TextEncoding {
-  readonly name: 'utf-8' | 'utf-16le' | 'utf-16be'
-  /** Length of the byte order mark. */
-  readonly markBytes: number
-}
-
-/** What a decoder leaves in place of bytes that are invalid in its encoding. */
-export const REPLACEMENT = '\ufffd'
+export const UTF8_ADVICE =
+  'save it as UTF-8, or convert it with iconv, as in "iconv -f utf-16 -t utf-8"'
 
 /**
- * Detects the encoding. Without a byte order mark, UTF-16 is recognized by the zero byte of a
- * leading ASCII character.
+ * Drops a byte order mark, unless `ignoreBOM` is set. Throws `INVALID_ARGUMENT`.
+ * @param what names the input in the error
  */
-export function encodingOf([first, second, third]: Uint8Array): TextEncoding {
-  if (first === 0xef && second === 0xbb && third === 0xbf) return { name: 'utf-8', markBytes: 3 }
-  if (first === 0xff && second === 0xfe) return { name: 'utf-16le', markBytes: 2 }
-  if (first === 0xfe && second === 0xff) return { name: 'utf-16be', markBytes: 2 }
-  if (first === 0) return { name: 'utf-16be', markBytes: 0 }
-  return { name: second === 0 ? 'utf-16le' : 'utf-8', markBytes: 0 }
-}
-
-/**
- * Decodes the text and drops its byte order mark. The caller must check the parts that it uses for
- * `REPLACEMENT`.
- */
-export function decodeText(bytes: Uint8Array): string {
-  return new TextDecoder(encodingOf(bytes).name).decode(bytes)
+export function decodeText(
+  bytes: Uint8Array,
+  what: string,
+  { advice = UTF8_ADVICE, ignoreBOM = false } = {},
+): string {
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM }).decode(bytes)
+  } catch {
+    throw invalid(`${what} is not UTF-8 text; ${advice}`)
+  }
 }

@@ -68,7 +68,7 @@ export function settingsOfFile(path: string): Source {
     throw new FatalError('bad-configuration', `--config: ${FILE_NAME_WANTED}`)
   let text: string
   try {
-    text = decodeText(readFileSync(path))
+    text = decodeText(readFileSync(path), 'it')
   } catch (error) {
     throw new FatalError('bad-configuration', `cannot read ${path}: ${(error as Error).message}`)
   }

@@ -1,6 +1,5 @@
 /** Parses the YAML of configuration and topology files, and reports input that would be misread. */
 import { LineCounter, parseDocument, visit, type Document } from 'yaml'
-import { REPLACEMENT } from '../base/text-encoding.ts'
 
 export interface YamlText {
   readonly document: Document.Parsed
@@ -50,10 +49,6 @@ export function parseYaml(text: string): YamlText {
       problems.push(
         `${placeAt(alias.range?.[0] ?? 0)}: no anchor &${alias.source} comes before this; put text that begins with * in quotation marks`,
       )
-    },
-    Scalar(_key, { value, range }) {
-      if (typeof value !== 'string' || !value.includes(REPLACEMENT)) return
-      problems.push(`${placeAt(range?.[0] ?? 0)}: this is not UTF-8 text; save the file as UTF-8`)
     },
   })
   let data: unknown

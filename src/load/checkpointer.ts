@@ -45,17 +45,20 @@ export class Checkpointer {
     await this.loader.run(records).finally(() => clearInterval(timer))
   }
 
-  /** Call when the load has ended and no put is in flight. */
-  ended(): void {
-    this.save(0)
+  /**
+   * Call when the load has ended and no put is in flight.
+   * @param mustStartOver whether the next run must see the earlier rows, to stop at the same one
+   */
+  ended(mustStartOver: boolean): void {
+    this.save(0, mustStartOver ? 0 : this.loader.doneThrough)
   }
 
-  private save(untilMs: number): void {
+  private save(untilMs: number, line = this.loader.doneThrough): void {
     if (!this.isResumable) return
-    const { doneThrough, unresolved } = this.loader
+    const { unresolved } = this.loader
     const hadBadLines = this.hadBadLines || this.loader.counts.bad > 0
     try {
-      this.checkpoint!.save({ line: doneThrough, hadBadLines, unresolved, untilMs })
+      this.checkpoint!.save({ line, hadBadLines, unresolved, untilMs })
     } catch (error) {
       this.isResumable = false
       const why = messageOf(error)
@@ -104,6 +107,8 @@ export function targetOf(
     decimal,
     dateOrder,
     missing,
+    textColumn: flags.textColumn,
+    accept: flags.accept,
   })
   const place = `${[...endpoints].sort().join(',')}/${kv.core.defaults.keyspace}`
   return reading === '{}' ? place : `${place} ${reading}`

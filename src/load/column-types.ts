@@ -1,51 +1,58 @@
 /**
- * With `--whole-row --json`, each CSV cell gets its own type. This warns where that is unlikely to
- * be meant: the postal code 90210 becomes a number but 02134 a string, and the SKU 12E3 becomes
- * 12000.
+ * With `--json`, each CSV cell gets its own type. This stops the load where that may not be meant:
+ * the postal code 90210 would become a number but 02134 a string, and the SKU 12E3 would be 12000.
  */
 import { describeTyped } from '../base/describe-value.ts'
-import { parseDocument, plainValue } from '../syntax/values.ts'
-import type { RowOptions } from './row.ts'
+import { checkAccepted, type AcceptOptions } from './accepted.ts'
+import { isRounded, spelledNumber } from './spellings.ts'
 
-/** By the first character of the JSON. `null` fits every column. */
-const TYPES: Readonly<Record<string, string>> = {
-  '"': 'strings',
-  '[': 'arrays',
-  '{': 'objects',
-  t: 'booleans',
-  f: 'booleans',
-}
-const UNCHANGED_NUMBER = /^(?:0|-?[1-9]\d{0,14})$/
-const ADVICE = 'without --json, every cell is a string'
+/** A version whose minor number has one digit, or is a multiple of ten that JSON would shorten. */
+const VERSION = /^(\d\d?)\.(?:\d|([12]0))$/
 
 export class ColumnTypes {
-  private readonly options: RowOptions
-  private readonly firstTypes = new Map<string, string>()
+  private readonly options: AcceptOptions & { readonly decimal?: string | undefined }
+  /** For each column and trait, the first cell, and whether it had that trait. */
+  private readonly firsts = new Map<string, readonly [string, boolean]>()
 
-  constructor(options: RowOptions) {
+  constructor(options: ColumnTypes['options']) {
     this.options = options
   }
 
-  check(name: string, json: string): void {
-    const text = json.trim()
-    if (text === 'null') return
-    const warn = (problem: string): void =>
-      this.options.warn?.(`the column ${describeTyped(name)} has ${problem}; ${ADVICE}`)
-    const type = TYPES[text[0]!] ?? 'numbers'
-    const first = this.firstTypes.get(name)
-    if (first === undefined) this.firstTypes.set(name, type)
-    else if (first !== type) warn(`both ${first} and ${type}`)
-    if (type !== 'numbers' || UNCHANGED_NUMBER.test(text)) return
-    if (isRespelled(text))
-      warn('numbers that are stored in another spelling, as 1.10 becomes 1.1 and 12E3 12000')
+  /** @param advice says how to keep the cell as text */
+  check(column: number, cell: string, isJson: boolean, advice: string): void {
+    const { options } = this
+    const text = cell.trim()
+    if (text === '' || text === 'null' || (isJson && text.startsWith('"'))) return
+    if (/^\d+e\d+$/i.test(text) && isJson)
+      checkAccepted('json-types', options, `it may be a number or a code; ${advice}`)
+    if (/^-?\d/.test(text) && isJson && isRounded(text))
+      checkAccepted('rounding', options, `it has more digits than a document keeps; ${advice}`)
+    const unlike = this.firstUnlike(`${column} JSON`, text, isJson)
+    if (unlike !== undefined) {
+      const isNumber = typeof spelledNumber(isJson ? unlike : text) === 'object'
+      const other = isNumber
+        ? '--decimal reads both as numbers'
+        : '--missing names a word for no value'
+      checkAccepted(
+        'json-types',
+        options,
+        `its column also has ${describeTyped(unlike)}, and only one of them is JSON; ${other}; ${advice}`,
+      )
+    }
+    const [, major, tens] = (options.decimal === undefined && VERSION.exec(text)) || []
+    const version =
+      major && this.firstUnlike(`${column} version ${major}`, text, tens !== undefined)
+    if (version)
+      checkAccepted(
+        'json-types',
+        options,
+        `its column also has ${version}, so they may be versions; ${advice}`,
+      )
   }
-}
 
-function isRespelled(number: string): boolean {
-  try {
-    return plainValue(parseDocument(number)) !== number
-  } catch {
-    // The row is refused, with the path of the number.
-    return false
+  private firstUnlike(trait: string, text: string, hasIt: boolean): string | undefined {
+    const first = this.firsts.get(trait)
+    if (first === undefined) this.firsts.set(trait, [text, hasIt])
+    return first?.[1] === !hasIt ? first[0] : undefined
   }
 }

@@ -2,18 +2,20 @@
 import type { FieldType } from '../model/collections.ts'
 import { describeTyped } from '../base/describe-value.ts'
 import { usageError } from '../base/exit.ts'
-import { messageOf } from '../base/message-of.ts'
 import { isJson } from '../syntax/exact-json.ts'
-import type { ValueFlags } from '../syntax/values.ts'
+import { statesType, type ValueFlags } from '../syntax/values.ts'
 import { ColumnTypes } from './column-types.ts'
 import type { CsvLayout } from './csv-header.ts'
 import { Dialect, type ColumnKind, type DialectOptions } from './dialect.ts'
-import { OptionNeeded } from './record.ts'
-import { isIgnored, type RowOptions } from './row.ts'
+import { errorAt, OptionNeeded } from './record.ts'
+import { isAmong, isIgnored, type RowOptions } from './row.ts'
 import { spelledNumber } from './spellings.ts'
 import type { DeclaredColumn } from './target-collection.ts'
 
-export interface CellOptions extends RowOptions, ValueFlags, DialectOptions {}
+export interface CellOptions extends RowOptions, ValueFlags, DialectOptions {
+  /** The columns of a whole row whose cells are stored as they are. */
+  readonly textColumn?: readonly string[] | undefined
+}
 
 /** The null of PostgreSQL and MySQL. Unlike the other words, it is hardly ever text. */
 const DATABASE_NULL = '\\N'
@@ -35,6 +37,8 @@ interface Column extends Partial<DeclaredColumn> {
   readonly name: string
   readonly kind: ColumnKind
   readonly isKey: boolean
+  /** Whether `--text-column` names it. */
+  readonly isVerbatim?: boolean
 }
 
 export class CsvCells {
@@ -42,36 +46,45 @@ export class CsvCells {
   private readonly columns: readonly Column[]
   private readonly options: CellOptions
   private readonly types: ColumnTypes
-  /** The words that have stood for a missing value, and those that have been stored as text. */
-  private readonly words = { missing: new Set(RARELY_TEXT), text: new Set<string>() }
+  /** The words that have stood for a missing value. */
+  private readonly missingWords = new Set(RARELY_TEXT)
+  /** Such words that have been stored as text, each with its column. */
+  private readonly textWords = new Map<string, string>()
 
-  constructor({ header, fields, delimiter }: CsvLayout, options: CellOptions) {
+  constructor({ header, fields }: CsvLayout, options: CellOptions) {
     const { wholeRow, target, json, document } = options
     const untyped = (json ?? document) === true ? 'json' : 'text'
     this.columns = fields.map((field, at): Column => {
-      const name = Buffer.from(header[at] ?? 'value', 'latin1')
-        .toString()
-        .trim()
+      const name = (header[at] ?? 'value').trim()
       const isKey = field === 'key'
-      if (wholeRow !== true) return { name, isKey, kind: field === 'value' ? untyped : 'ignored' }
-      if (name === '' || isIgnored(name, options)) return { name, isKey, kind: 'ignored' }
+      if (wholeRow !== true) return { name, isKey, kind: field === 'value' ? untyped : 'text' }
+      if (name === '' || isIgnored(name, options)) return { name, isKey, kind: 'text' }
+      if (isAmong(name, options.textColumn)) return { name, isKey, kind: 'text', isVerbatim: true }
       const declared = target?.column(name)
       return { name, isKey, kind: kindOf(declared) ?? untyped, ...declared }
     })
     const kinds = this.columns.map(({ kind }) => kind)
-    this.dialect = new Dialect(kinds, delimiter, options)
+    this.dialect = new Dialect(kinds, options)
     this.options = options
     this.types = new ColumnTypes(options)
   }
 
   /** The text of the value column, for `parseValue`. Throws a usage error if it is ambiguous. */
   value(at: number, cell: string): string {
-    const { int, decimal, warn } = this.options
+    const { int, decimal } = this.options
     return this.inColumn(at, cell, () => {
-      if (this.columns[at]!.kind === 'json') return this.dialect.json(at, cell)
+      if (this.columns[at]!.kind === 'json') {
+        const json = this.dialect.json(at, cell)
+        // Other text is no value here, and makes its row invalid.
+        if (/^\s*-?\d/.test(json) && isJson(json))
+          this.types.check(at, json, true, '--text in place of --json stores text')
+        return json
+      }
       if (int !== true) {
-        if (cell === DATABASE_NULL)
-          warn?.(`${DATABASE_NULL} is stored as text: a value cannot be missing`)
+        if (cell === DATABASE_NULL && !statesType(this.options))
+          throw new OptionNeeded(
+            'a value cannot be missing; remove the row, or store this text with --text',
+          )
         return cell
       }
       if (decimal !== undefined)
@@ -90,8 +103,9 @@ export class CsvCells {
    * Throws a usage error if the cell does not fit.
    */
   member(at: number, cell: string, isQuoted: boolean): string | undefined {
-    const { name, kind, type, isKey, isParent, isCounter } = this.columns[at]!
-    const { missing = [], decimal, warn } = this.options
+    const { name, kind, type, isKey, isParent, isCounter, isVerbatim } = this.columns[at]!
+    if (isVerbatim === true) return JSON.stringify(cell)
+    const { missing = [], decimal } = this.options
     const text = cell.trim()
     // An increment counts from 0 in a missing field, but fails on null.
     const absent = isCounter === true ? undefined : 'null'
@@ -104,22 +118,28 @@ export class CsvCells {
       if (text === '') return absent
       if (/^[[{]/.test(text) && isJson(text)) return text
       if (/[,;|]/.test(text) && (type !== 'number' || decimal === undefined)) {
-        const advice = `each cell of ${describeTyped(name)} is one value: write several as a JSON array`
-        warn?.(advice)
-        if (type === 'number') throw new OptionNeeded(`${advice}, or specify --decimal`)
+        const other = type === 'number' ? 'specify --decimal' : keepsText(name)
+        throw new OptionNeeded(
+          `${describeTyped(cell)} in ${describeTyped(name)} may be several values: write those as a JSON array; for one, ${other}`,
+        )
       }
     }
     if (type !== undefined && type !== 'string') {
       if (!MISSING.test(text)) return this.inColumn(at, cell, () => this.typed(at, type, text))
-      this.noteWord('missing', text)
+      this.missingWords.add(text)
+      this.checkWord(text)
       return absent
     }
     const plain =
       kind === 'json' && !isKey ? this.inColumn(at, cell, () => this.dialect.json(at, cell)) : cell
     const isValue = kind === 'json' && isJson(plain)
-    if (!isValue && !isKey && MISSING.test(text)) this.noteWord('text', text)
+    if (!isValue && !isKey && MISSING.test(text) && text !== DATABASE_NULL) {
+      this.textWords.set(text, name)
+      this.checkWord(text)
+    }
     const json = isValue ? plain : JSON.stringify(cell)
-    if (kind === 'json') this.types.check(name, json)
+    if (kind === 'json')
+      this.inColumn(at, cell, () => this.types.check(at, plain, isValue, keepsText(name)))
     return json
   }
 
@@ -133,24 +153,26 @@ export class CsvCells {
     throw usageError(`expected ${EXPECTED[type]}${advice}`)
   }
 
-  private noteWord(reading: 'missing' | 'text', word: string): void {
-    const { missing, text } = this.words
-    this.words[reading].add(word)
-    if (word !== '' && missing.has(word) && text.has(word))
-      this.options.warn?.(
-        `${word} in a column of text is stored as text; --missing '${word}' stores null`,
-      )
+  private checkWord(word: string): void {
+    const name = this.textWords.get(word)
+    if (word === '' || name === undefined || !this.missingWords.has(word)) return
+    throw new OptionNeeded(
+      `${word} in the column ${describeTyped(name)} is ambiguous: --missing '${word}' stores null, and ${keepsText(name)}`,
+    )
   }
 
-  private inColumn(at: number, cell: string, read: () => string): string {
+  private inColumn<Result>(at: number, cell: string, read: () => Result): Result {
     try {
       return read()
     } catch (error) {
       const name = describeTyped(this.columns[at]!.name)
-      const message = `column ${at + 1} (${name}) is ${describeTyped(cell)}: ${messageOf(error)}`
-      throw error instanceof OptionNeeded ? new OptionNeeded(message) : usageError(message)
+      throw errorAt(`column ${at + 1} (${name}) is ${describeTyped(cell)}`, error)
     }
   }
+}
+
+function keepsText(name: string): string {
+  return `--text-column ${describeTyped(name)} keeps the text`
 }
 
 function kindOf(declared: DeclaredColumn | undefined): ColumnKind | undefined {

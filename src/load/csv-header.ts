@@ -5,14 +5,7 @@ import { usageError } from '../base/exit.ts'
 import { inQuotes, withoutPaddedQuotes } from './csv-quotes.ts'
 import { rivalHeader } from './csv-titles.ts'
 import { FEW_ROWS, RECORD_BYTES_MAX } from './record.ts'
-import {
-  fieldNamed,
-  isIgnored,
-  keyColumnsOf,
-  warnUnused,
-  type Field,
-  type RowOptions,
-} from './row.ts'
+import { fieldNamed, isIgnored, keyColumnsOf, type Field, type RowOptions } from './row.ts'
 import { lineEndsIn } from './text-stream.ts'
 
 export interface HeaderOptions extends RowOptions {
@@ -31,6 +24,8 @@ export interface CsvLayout {
   readonly fields: readonly (Field | undefined)[]
   /** Whether the header names are padded with spaces, in which case cells are trimmed too. */
   readonly isPadded: boolean
+  /** Whether the header has quotation marks. */
+  readonly isQuoted: boolean
 }
 
 export const DELIMITERS = [',', ';', '\t', '|']
@@ -41,16 +36,11 @@ const WRAPPED_LINE = /^((?:[^"\r\n]|"[^"]{0,200}")*)(?:\r\n?|\n|$)/
 /** The number of lines after a header that show whether it is one. */
 const SAMPLE_LINES = 20
 
-/**
- * Cells have one character per byte, as in text-stream.ts, but pass through the parser as UTF-8: in
- * Latin-1 it truncates Unicode spaces to their low byte, and so trims `(`, `)`, `/` and `_`. Column
- * counts are checked later, per row.
- */
+/** Column counts are checked later, per row. */
 export function parserOptions(delimiter: string, ltrim: boolean): Options {
   return {
     delimiter,
     ltrim,
-    encoding: 'utf8',
     record_delimiter: ['\r\n', '\n', '\r'],
     relax_column_count: true,
     relax_quotes: true,
@@ -79,8 +69,7 @@ export function layoutByHeader(
       const [whole, text = ''] =
         wrapped && isWellQuoted(wrapped[1]!, delimiter) ? wrapped : [single, first]
       if (!text.includes(delimiter)) continue
-      const header = cellsOf(text, delimiter, true).map(withoutPaddedQuotes)
-      const names = header.map((cell) => Buffer.from(cell, 'latin1').toString())
+      const names = cellsOf(text, delimiter, true).map(withoutPaddedQuotes)
       const fields = keyColumnsOf(options)
         .map((keyColumn) => names.map((name) => fieldNamed(name, { ...options, keyColumn })))
         .find((candidate) => candidate.includes('key'))
@@ -93,7 +82,14 @@ export function layoutByHeader(
       const isPadded = cellsOf(text, delimiter, false).some((cell) => /^ | $/.test(cell))
       const named = fields.slice(0, names.findLastIndex((name) => name.trim() !== '') + 1)
       const place = { offset: index + whole.length, line: line + 1 + lineEndsIn(text) }
-      return { delimiter, header, fields: named, isPadded, ...place }
+      return {
+        delimiter,
+        header: names,
+        fields: named,
+        isPadded,
+        isQuoted: text.includes('"'),
+        ...place,
+      }
     }
   }
   return undefined
@@ -161,7 +157,15 @@ export function layoutWithoutHeader(head: string, delimiters: readonly string[])
   if (delimiter === undefined || another !== undefined) {
     throw usageError('--no-header requires two columns, key and value; specify their --delimiter')
   }
-  return { delimiter, offset: 0, line: 1, header: [], fields: ['key', 'value'], isPadded: false }
+  return {
+    delimiter,
+    offset: 0,
+    line: 1,
+    header: [],
+    fields: ['key', 'value'],
+    isPadded: false,
+    isQuoted: false,
+  }
 }
 
 function checkHeader(
@@ -177,8 +181,7 @@ function checkHeader(
     if (options.wholeRow === true && names.indexOf(names[column]!) < column) {
       throw usageError(`line ${line}: the column ${quoted(names[column]!)} is given twice`)
     }
-    if (field === undefined) warnUnused(names[column]!, options)
-    else if (fields.indexOf(field) < column) {
+    if (field !== undefined && fields.indexOf(field) < column) {
       throw usageError(`line ${line}: the column ${quoted(field)} is given twice`)
     }
   }

@@ -47,7 +47,7 @@ export function checkedCell(cell: string, rawRow: string, delimiter: string): st
   if (delimiter === '\t' && rawRow.split(/[\t\r\n]/).includes(cell)) return cell
   const bare = withoutPaddedQuotes(cell)
   if (bare !== cell && rawRow.includes(inQuotes(bare))) return bare
-  const text = quoted(describeValue(Buffer.from(cell, 'latin1').toString()))
+  const text = quoted(describeValue(cell))
   throw usageError(
     `unmatched quotation marks in ${text}: close the cell with one, and double those inside it, or use --quotes literal`,
   )

@@ -1,21 +1,32 @@
 /** Reads the rows of a CSV or TSV file, yielding one record per line of the file. */
 import { usageError } from '../base/exit.ts'
-import { textOfBytes } from '../syntax/strict-text.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
 import { parseValue } from '../syntax/values.ts'
+import { checkAccepted } from './accepted.ts'
 import { CsvCells, type CellOptions } from './csv-cells.ts'
 import type { CsvLayout, HeaderOptions } from './csv-header.ts'
 import { checkedCell, inQuotes } from './csv-quotes.ts'
 import { csvRows, neededColumns, type CsvRow, type QuoteOptions } from './csv-rows.ts'
-import { isFooter, Totals } from './csv-totals.ts'
+import { isFooter, withTotals } from './csv-totals.ts'
 import type { Dialect } from './dialect.ts'
 import { plainCell } from './extended-json.ts'
-import { FEW_ROWS, type InputRecord } from './record.ts'
-import { isIgnored, rowOf, warnOfFraction, wholeRowOf, type Fields, type LoadRow } from './row.ts'
+import { FEW_ROWS, OptionNeeded, type InputRecord } from './record.ts'
+import {
+  checkUnused,
+  isIgnored,
+  rowOf,
+  warnOfFraction,
+  wholeRowOf,
+  type Fields,
+  type LoadRow,
+} from './row.ts'
 import type { Member } from './target-collection.ts'
 import { PAUSE, type Chunks } from './text-stream.ts'
 
-export interface CsvOptions extends HeaderOptions, CellOptions, QuoteOptions {}
+export interface CsvOptions extends HeaderOptions, CellOptions, QuoteOptions {
+  /** Whether a producer may still be writing the input, so that no row waits for later ones. */
+  readonly isPipe?: boolean
+}
 
 /** Bounds the input that is held back, and with it the memory. */
 const LOOK_AHEAD_BYTES = 8 << 20
@@ -29,10 +40,7 @@ export async function* csvRecords(
   options: CsvOptions,
 ): AsyncGenerator<InputRecord> {
   for (let line = 1; line < layout.line; line++) yield skipped(line)
-  let widths: number[] = []
-  let width = 0
   const reader = new CsvCells(layout, options)
-  const totals = new Totals(options.warn)
   let firstShortLine: number | undefined
   const onShortRow = (line: number): void => {
     firstShortLine ??= line
@@ -40,82 +48,55 @@ export async function* csvRecords(
       `line ${firstShortLine} is the first with fewer cells than the header; the last cells of such rows are read as empty`,
     )
   }
-  const parsed = csvRows(chunks, layout, options)
-  for await (const rows of batches(parsed, layout, reader.dialect, options)) {
-    if (widths.length <= FEW_ROWS) {
-      widths = widths.concat(rows.filter(hasContent).map(({ record }) => record.length))
-      width = Math.max(usualWidth(widths) ?? 0, layout.header.length)
+  const rows = withWidths(
+    batches(csvRows(chunks, layout, options), reader.dialect, options),
+    layout,
+    options,
+  )
+  const cellsOf = (row: CsvRow): string[] | undefined =>
+    hasContent(row) &&
+    !repeatsHeader(row.record, layout.header) &&
+    options.accept?.includes('totals') !== true
+      ? layout.fields.map((_, column) => row.record[column] ?? '')
+      : undefined
+  for await (const [row, isTotal] of withTotals(rows, cellsOf, options.isPipe === true)) {
+    const parse: InputRecord['parse'] = (bytesMax) => {
+      const checks = { width: row.width, reader, onShortRow, isTotal }
+      return loadRowOf(row, layout, options, checks, bytesMax)
     }
-    const checks = { width, reader, onShortRow }
-    for (const row of rows) {
-      const parse: InputRecord['parse'] = (bytesMax) => {
-        const loaded = loadRowOf(row, layout, options, checks, bytesMax)
-        const cells = layout.fields.map((_, column) => row.record[column] ?? '')
-        if (loaded !== undefined) totals.add(row.line, cells)
-        return loaded
-      }
-      yield { line: row.line, size: row.size, parse }
-      for (let line = row.line + 1; line <= row.lastLine; line++) yield skipped(line)
-    }
+    yield { line: row.line, size: row.size, parse }
+    for (let line = row.line + 1; line <= row.lastLine; line++) yield skipped(line)
   }
-  totals.end()
 }
 
 /**
- * Holds back the first rows, and those from an ambiguous cell on, because later rows show how to
- * read them. When a pipe pauses, it passes on the rows before the first that could be read in two
- * ways. Those after it wait too, because the last row of a key wins and a checkpoint is a line.
+ * Holds back the first rows of a file, and those from an ambiguous cell on, because later rows show
+ * how to read them. Each row of a pipe is read as if the input ended with it.
  */
 async function* batches(
   rows: AsyncIterable<CsvRow | typeof PAUSE>,
-  { header, fields }: CsvLayout,
   dialect: Dialect,
-  { warn }: CsvOptions,
+  { isPipe = false }: CsvOptions,
 ): AsyncGenerator<CsvRow[]> {
   const held: CsvRow[] = []
   let bytes = 0
   let count = 0
-  const release = (isShort: boolean, endLine = Infinity): CsvRow[] => {
-    const end = held.findIndex(({ line }) => line >= endLine)
-    const batch = held.splice(0, end === -1 ? held.length : end)
-    for (const { size } of batch) bytes -= size
-    try {
-      dialect.settle(isShort, endLine)
-    } catch (error) {
-      held.length = 0
-      throw error
-    }
+  const release = (isShort: boolean): CsvRow[] => {
+    const batch = held.splice(0)
+    bytes = 0
+    dialect.settle(isShort)
     return batch
   }
-  // The first rows show whether an extra cell is a usual last delimiter, or a fault.
-  const isWide = (row: CsvRow): boolean =>
-    fields.length > 2 &&
-    row.record.length > header.length &&
-    hasContent(row) &&
-    !row.record.slice(fields.length).some((cell) => CONTENT.test(cell))
   try {
     for await (const row of rows) {
-      if (row === PAUSE) {
-        const open = dialect.firstOpen()
-        const wide = count <= FEW_ROWS ? held.find(isWide) : undefined
-        if (open !== undefined) {
-          warn?.(
-            `rows wait from line ${open.line} until later ones show how to read ${open.text}; to avoid that, specify ${open.choices}`,
-          )
-        } else if (wide !== undefined) {
-          warn?.(
-            `rows wait from line ${wide.line} until ${FEW_ROWS + 1} show whether its last delimiter is spare, or one of its cells lacks quotes; to avoid that, end the header with as many delimiters as the rows`,
-          )
-        }
-        yield release(false, Math.min(open?.line ?? Infinity, wide?.line ?? Infinity))
-        continue
-      }
+      if (row === PAUSE) continue
       dialect.observe(row.line, row.record)
       held.push(row)
       bytes += row.size
       if (hasContent(row)) count++
       const mustWait = count <= FEW_ROWS || dialect.needsMoreRows
-      if (!mustWait || bytes >= LOOK_AHEAD_BYTES) yield release(false)
+      if (isPipe) yield release(count <= FEW_ROWS)
+      else if (!mustWait || bytes >= LOOK_AHEAD_BYTES) yield release(false)
     }
   } catch (error) {
     if (held.length > 0) yield release(false)
@@ -124,11 +105,26 @@ async function* batches(
   yield release(count <= FEW_ROWS)
 }
 
-/** Some programs end each row, but not the header, with a delimiter. */
-function usualWidth(widths: readonly number[]): number | undefined {
-  return widths.length <= FEW_ROWS
-    ? widths[0]
-    : widths.toSorted((a, b) => a - b)[widths.length >> 1]
+/**
+ * Adds the number of cells that a row may have. Some programs end each row, but not the header,
+ * with a delimiter. The first rows of a file show that; a pipe needs an option.
+ */
+async function* withWidths(
+  all: AsyncIterable<CsvRow[]>,
+  { header }: CsvLayout,
+  options: CsvOptions,
+): AsyncGenerator<CsvRow & { readonly width: number }> {
+  let widths: number[] = []
+  let width = header.length
+  while (isIgnored(String(width + 1), options)) width++
+  const stated = width
+  for await (const rows of all) {
+    if (options.isPipe !== true && widths.length <= FEW_ROWS) {
+      widths = widths.concat(rows.filter(hasContent).map(({ record }) => record.length))
+      width = Math.max(stated, widths.toSorted((a, b) => a - b)[(widths.length - 1) >> 1] ?? 0)
+    }
+    for (const row of rows) yield { ...row, width }
+  }
 }
 
 function hasContent({ record }: CsvRow): boolean {
@@ -140,13 +136,14 @@ interface RowChecks {
   readonly width: number
   readonly reader: CsvCells
   readonly onShortRow: (line: number) => void
+  readonly isTotal: boolean
 }
 
 function loadRowOf(
   row: CsvRow,
   layout: CsvLayout,
   options: CsvOptions,
-  { width, reader, onShortRow }: RowChecks,
+  { width, reader, onShortRow, isTotal }: RowChecks,
   bytesMax: number | undefined,
 ): LoadRow | undefined {
   const { record, raw } = row
@@ -162,37 +159,31 @@ function loadRowOf(
   }
   // Part of a cell has moved into a column that would otherwise be empty.
   if (cells.length > width && fields.length > 2) {
-    throw usageError(`expected ${width} columns, found ${cells.length}: ${QUOTE_ADVICE}`)
-  }
-  const textAt = (column: number, what: string): string => {
-    const cell = cells[column] ?? ''
-    const text = textOfBytes(
-      Buffer.from(options.target ? plainCell(cell) : cell, 'latin1'),
-      what,
-      'save the file as UTF-8',
+    const problem = `expected ${width} columns, found ${cells.length}: ${QUOTE_ADVICE}`
+    if (options.isPipe !== true) throw usageError(problem)
+    throw new OptionNeeded(
+      `${problem}; if rows end with a spare delimiter, specify --ignore-column ${width + 1}`,
     )
+  }
+  if (isTotal) checkAccepted('totals', options, 'this looks like a total or a footer, so remove it')
+  const textAt = (column: number): string => {
+    const cell = cells[column] ?? ''
+    const text = options.target ? plainCell(cell) : cell
     return isPadded && raw?.includes(inQuotes(cell)) !== true ? text.trimEnd() : text
   }
   const texts: Fields = {}
   for (const [column, field] of fields.entries()) {
-    if (field === undefined) {
-      const isUnnamed = !CONTENT.test(header[column]!) && CONTENT.test(cells[column] ?? '')
-      if (isUnnamed && options.valueColumn === undefined) {
-        options.warn?.(`column ${column + 1} is ignored: it has no name`)
-      }
-      continue
-    }
-    texts[field] = textAt(column, `the ${field}`)
+    const name = header[column]?.trim() ?? ''
+    if (field !== undefined) texts[field] = textAt(column)
+    else if (!CONTENT.test(cells[column] ?? '')) continue
+    else if (name === '') checkUnnamed(column + 1, options)
+    else if (options.wholeRow !== true) checkUnused(name, options)
   }
   if (options.wholeRow === true) {
     const members = header.flatMap((cell, column): Member[] => {
-      const name = textOfBytes(
-        Buffer.from(cell, 'latin1'),
-        'the header',
-        'save the file as UTF-8',
-      ).trim()
+      const name = cell.trim()
       if (name === '' || isIgnored(name, options)) return []
-      const text = textAt(column, `column ${column + 1}`)
+      const text = textAt(column)
       return [[name, reader.member(column, text, raw?.includes(inQuotes(text)) === true)]]
     })
     return wholeRowOf(members, texts.key!, true, options, bytesMax)
@@ -202,6 +193,13 @@ function loadRowOf(
   const value = parseValue(text, options)
   if (options.json === true) warnOfFraction(text.trim(), value, options)
   return rowOf(texts.key!, value, (field) => texts[field] ?? '', options)
+}
+
+function checkUnnamed(column: number, options: CsvOptions): void {
+  if (options.valueColumn !== undefined || isIgnored(String(column), options)) return
+  throw new OptionNeeded(
+    `column ${column} has no name, and would be lost: name it, or drop it with --ignore-column ${column}`,
+  )
 }
 
 /** Spreadsheets omit empty last cells. Throws a usage error if a row has lost others. */
@@ -221,7 +219,7 @@ function checkShortRow(
 
 /** Concatenated files repeat their header, possibly with a byte order mark, in the middle. */
 function repeatsHeader(cells: readonly string[], header: readonly string[]): boolean {
-  const bare = (cell = ''): string => cell.replace(/^\xef\xbb\xbf(?:"(.*)"$)?/, '$1')
+  const bare = (cell = ''): string => cell.replace(/^\ufeff(?:"(.*)"$)?/, '$1')
   return header.length > 0 && header.every((name, column) => name === bare(cells[column]))
 }
 

@@ -37,8 +37,11 @@ class UnclearQuotes extends Error {}
 const NEVER_CLOSED = 'a quotation mark is never closed; if it is text, use --quotes literal'
 const QUOTES_MIXED =
   'a quotation mark is not closed, but other cells seem quoted; close it, or use --quotes literal'
-const QUOTES_KEPT =
-  'quotation marks that would join several TSV rows are read as text; --quotes csv joins the rows'
+const QUOTES_KEPT = 'quotation marks that enclose no TSV cell are read as text'
+const QUOTES_UNCLEAR =
+  'quotation marks in TSV are ambiguous; specify --quotes csv if they enclose cells, or --quotes literal if they are text'
+/** A cell that no writer has a reason to put in quotation marks. */
+const PLAIN_CELL = /^(?! )[^\t\r\n,;"]+(?<! )$/
 const LINES_JOINED =
   'a quoted cell contains delimiters and line breaks; if those lines are rows, use --quotes literal'
 const QUOTES_REMOVED =
@@ -77,7 +80,7 @@ export async function* csvRows(
       const lastLine = line + lineEndsIn(text)
       if (lastLine > line) checkJoined(row)
       const { record, raw, isUnended } = row
-      yield { record, raw, isUnended, line, lastLine, size: text.length + 1 }
+      yield { record, raw, isUnended, line, lastLine, size: Buffer.byteLength(text) + 1 }
       line = lastLine + 1
     }
   } catch (error) {
@@ -98,7 +101,7 @@ export function neededColumns(fields: CsvLayout['fields'], { wholeRow }: RowOpti
 /** Separates the rows that a quotation mark has joined, and reports how quotes were read. */
 async function* tsvRows(
   rows: Rows<ParsedRow>,
-  { fields, isPadded }: CsvLayout,
+  { fields, isPadded, isQuoted: hasQuotedHeader }: CsvLayout,
   options: RowOptions,
 ): Rows<ParsedRow> {
   const { warn } = options
@@ -128,9 +131,22 @@ async function* tsvRows(
       const columns = record.length < fields.length ? needed : fields.length
       const lines = raw.includes('"') ? enclosedRows(raw, columns) : undefined
       if (lines !== undefined && lines.length > 1 && !isQuotedRow(record, raw, fields)) {
+        const mayBeCells = record.every((it) => lineEndsIn(it) === 0 || raw.includes(inQuotes(it)))
+        if (mayBeCells) throw new UnclearQuotes(QUOTES_UNCLEAR)
         yield* literal(lines)
         mayContinue = cellsOf(lines.at(-1)!, '\t', isPadded).length === 0
       } else {
+        // A writer that quotes all text also quotes the header or the key.
+        const isBare = (cell = ''): boolean => !raw.includes(inQuotes(cell))
+        const isNeedless = (cell: string): boolean =>
+          PLAIN_CELL.test(cell) && raw.split(/[\t\r\n]/).includes(inQuotes(cell))
+        if (
+          !hasQuotedHeader &&
+          isBare(record[fields.indexOf('key')]) &&
+          raw.includes('"') &&
+          record.some(isNeedless)
+        )
+          throw new UnclearQuotes(QUOTES_UNCLEAR)
         if (record.some((cell) => cell.includes('\t') && /[\r\n]/.test(cell))) warn?.(LINES_JOINED)
         if (record.join('').split('"').length < raw.split('"').length) warn?.(QUOTES_REMOVED)
         yield row
@@ -159,17 +175,17 @@ async function* parsedRows(chunks: Chunks, layout: CsvLayout, isLiteral: boolean
   }
   let { parser, ended } = start()
   let unparsed = ''
-  let lastByte = ''
+  let lastCharacter = ''
   for await (const chunk of chunks) {
     // Parsing is slow enough to delay the rejection of a huge line by seconds.
     unparsed += chunk
-    lastByte = chunk.at(-1) ?? lastByte
+    lastCharacter = chunk.at(-1) ?? lastCharacter
     if (unparsed.length > RECORD_BYTES_MAX) throw new RowTooLong()
     let failure: Error | null | undefined
     if (/[\r\n]/.test(chunk)) {
       failure = await new Promise((resolve) => parser.write(unparsed, 'utf8', resolve))
       unparsed = ''
-    } else if (chunk === PAUSE && lastByte === '\n') {
+    } else if (chunk === PAUSE && lastCharacter === '\n') {
       // The parser keeps its last row until it sees more input, or the end.
       parser.end(unparsed, 'utf8')
       failure = (await ended) ?? undefined
@@ -183,7 +199,7 @@ async function* parsedRows(chunks: Chunks, layout: CsvLayout, isLiteral: boolean
   }
   parser.end(unparsed, 'utf8')
   const failure = await ended
-  const last = !failure && !/[\r\n]/.test(lastByte) ? rows.pop() : undefined
+  const last = !failure && !/[\r\n]/.test(lastCharacter) ? rows.pop() : undefined
   yield* rows
   if (last !== undefined) yield { ...last, isUnended: true }
   if (failure) throw failure

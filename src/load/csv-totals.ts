@@ -1,7 +1,9 @@
 /**
- * Warns of the totals and footers that spreadsheets and reports add to a table. They are still
- * stored, because a company may be named Total.
+ * Finds the totals and footers that spreadsheets and reports add to a table. They stop the load,
+ * and are not skipped, because a company may be named Total.
  */
+import type { CsvRow } from './csv-rows.ts'
+import { FEW_ROWS } from './record.ts'
 import { shapeOf } from './spellings.ts'
 
 const WORDS =
@@ -15,35 +17,47 @@ const LETTER = /\p{L}/u
 /** The rows that must have filled a column before its empty cell stands out. */
 const ROWS_MIN = 2
 
-/**
- * Whether a line without a delimiter is text such as `Total`, `(3 rows)` or `---`, not an id.
- * @param line one character per byte
- */
+/** Whether a line without a delimiter is text such as `Total`, `(3 rows)` or `---`, not an id. */
 export function isFooter(line: string): boolean {
-  const text = Buffer.from(line, 'latin1').toString().trim()
+  const text = line.trim()
   return LABEL.test(text) || !/^[-+]?[\p{L}\d{][^\s,;|]*$/u.test(text)
 }
 
-export class Totals {
-  private readonly warn: ((text: string) => void) | undefined
+/**
+ * Marks the suspect rows. Most are suspect only at the end of the table, so in a file they wait for
+ * the next ordinary row.
+ * @param cellsOf undefined for a line that is no row
+ */
+export async function* withTotals<Row extends CsvRow>(
+  rows: AsyncIterable<Row>,
+  cellsOf: (row: Row) => readonly string[] | undefined,
+  isPipe: boolean,
+): AsyncGenerator<[row: Row, isTotal: boolean]> {
+  const table = new Table()
+  const held: Row[] = []
+  let suspects = 0
+  for await (const row of rows) {
+    const cells = cellsOf(row)
+    const kind = cells && table.add(cells)
+    held.push(row)
+    if (kind === 'footer') suspects++
+    const isTotal = kind === 'subtotal' || (kind === 'footer' && isPipe)
+    if (!isTotal && kind !== 'ordinary' && suspects > 0 && suspects <= FEW_ROWS) continue
+    for (const each of held.splice(0)) yield [each, isTotal]
+    suspects = 0
+  }
+  for (const each of held) yield [each, true]
+}
+
+class Table {
   private rows = 0
   /** The columns in which an ordinary row has had an empty cell. */
   private readonly sparse = new Set<number>()
   /** The shapes of the cells with which ordinary rows have begun. */
   private readonly shapes = new Set<number>()
-  /** The first of the suspect lines since the last ordinary row. */
-  private footer: number | undefined
-  private hasWarned = false
 
-  constructor(warn?: (text: string) => void) {
-    this.warn = warn
-  }
-
-  /** @param cells those of a valid row, one character per byte */
-  add(line: number, cells: readonly string[]): void {
-    const texts = cells.map((cell) =>
-      (/[\x80-\xff]/.test(cell) ? Buffer.from(cell, 'latin1').toString() : cell).trim(),
-    )
+  add(cells: readonly string[]): 'ordinary' | 'subtotal' | 'footer' {
+    const texts = cells.map((cell) => cell.trim())
     const words = texts.filter((text) => LETTER.test(text))
     const hasGap = texts.some((text, at) => text === '' && !this.sparse.has(at))
     const hasLabel = LABEL.test(words[0] ?? '') && texts.some((text) => /\d/.test(text))
@@ -51,33 +65,13 @@ export class Totals {
     const shape = shapeOf(first)
     // A gap alone is only a missing value.
     const isBare = words.length === 1 && hasGap && this.rows >= ROWS_MIN && !this.shapes.has(shape)
-    const startsWithWord = words[0] === first
-    if (
-      this.rows > 0 &&
-      startsWithWord &&
-      (isBare || (hasLabel && (hasGap || words.length === 1)))
-    ) {
-      this.footer ??= line
-      // A subtotal, which other rows may follow.
-      if (hasLabel && hasGap) this.report(line)
-      return
+    if (this.rows > 0 && words[0] === first) {
+      if (hasLabel && hasGap) return 'subtotal'
+      if (isBare || (hasLabel && words.length === 1)) return 'footer'
     }
-    this.footer = undefined
     this.rows++
     this.shapes.add(shape)
     for (const [at, text] of texts.entries()) if (text === '') this.sparse.add(at)
-  }
-
-  /** Call after the last row. */
-  end(): void {
-    if (this.footer !== undefined) this.report(this.footer)
-  }
-
-  private report(line: number): void {
-    if (this.hasWarned) return
-    this.hasWarned = true
-    this.warn?.(
-      `line ${line} looks like a total or a footer, but is read as a row; remove such lines from the file, and delete their keys`,
-    )
+    return 'ordinary'
   }
 }

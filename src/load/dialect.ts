@@ -1,17 +1,17 @@
 /**
  * The decimal mark and the date order of a CSV file. Unless an option names them, a cell with
  * several meanings, such as 1.250 or 3/4/2026, is read like the other cells of its column, or else
- * of the file.
+ * of the file. If none decides, the load stops.
  *
  * Any row may have a typo, so a reading counts only if it is the same without any one row. Two
  * files that differ in one row then agree on all others, unless the load of one of them stops.
  */
 import { usageError } from '../base/exit.ts'
 import { counted, formatCount } from '../syntax/counted.ts'
+import { checkAccepted, type AcceptOptions } from './accepted.ts'
 import { withoutPaddedQuotes } from './csv-quotes.ts'
 import { OptionNeeded } from './record.ts'
 import {
-  CENTURY_PIVOT,
   spelledNumber,
   spelledTime,
   type Convention,
@@ -21,7 +21,7 @@ import {
   type Spelled,
 } from './spellings.ts'
 
-export interface DialectOptions {
+export interface DialectOptions extends AcceptOptions {
   readonly decimal?: (typeof DECIMAL_MARKS)[number] | undefined
   readonly dateOrder?: (typeof DATE_ORDERS)[number] | undefined
   /** Words for a missing value in every column but the key. */
@@ -30,7 +30,7 @@ export interface DialectOptions {
 }
 
 /** The cells of a `json` column may be numbers, but say nothing about the other columns. */
-export type ColumnKind = 'number' | 'time' | 'json' | 'text' | 'ignored'
+export type ColumnKind = 'number' | 'time' | 'json' | 'text'
 
 /** The first of the cells of a column that fit the same conventions in the same way. */
 interface Sample {
@@ -46,18 +46,8 @@ interface Sample {
   assumed?: string | undefined
 }
 
-interface Choice {
-  /** Undefined if the cell stays ambiguous. */
-  readonly convention: Convention | undefined
-  /** Whether no cell shows it. */
-  readonly isDefault?: boolean
-}
-
-const COMMA_PRICE = /^-?[\d.]{1,20},\d\d$/
-const DOTTED_DATE = /^\d\d?\.\d\d?\.\d{4}\b/
 /** Digits that identify something: with a leading zero or plus, a phone number, an IP address. */
 const IDENTIFIER = /^(?:\+|-?0\d|[\d ]+$|\d{1,3}(?:\.\d{3}){3}$)/
-const DOTTED_GROUPS = /^\d+(?:\.\d+){2,}$/
 /** 31/09/25 fits only the year 2031, but is more likely a day that September does not have. */
 const MONTH_END = /^(?:29|3[01])\D/
 const ORDER_NAMES = { dmy: 'day', mdy: 'month', ymd: 'year' }
@@ -67,9 +57,7 @@ export class Dialect {
   private readonly options: DialectOptions
   /** By `signatureOf`, as are `choices`. */
   private readonly samples = new Map<string, Sample>()
-  private readonly choices = new Map<string, Choice>()
-  /** Whether something suggests a decimal comma without proving it. */
-  private mayHaveComma: boolean
+  private readonly choices = new Map<string, Convention>()
   /** Whether the samples are those that `settle` last checked. */
   private isSettled = true
   private hasNewQuestion = false
@@ -77,10 +65,9 @@ export class Dialect {
   /** The columns and conventions of which `report` has warned. */
   private readonly reported = new Set<string>()
 
-  constructor(kinds: readonly ColumnKind[], delimiter: string, options: DialectOptions) {
+  constructor(kinds: readonly ColumnKind[], options: DialectOptions) {
     this.kinds = kinds
     this.options = options
-    this.mayHaveComma = delimiter !== ','
   }
 
   /** Whether a row since the last `settle` should wait for later rows. */
@@ -88,18 +75,15 @@ export class Dialect {
     return this.hasNewQuestion
   }
 
-  /** @param cells one character per byte */
   observe(line: number, cells: readonly string[]): void {
-    if (this.kinds.every((kind) => kind === 'text' || kind === 'ignored')) return
+    if (this.kinds.every((kind) => kind === 'text')) return
     if (cells.some((cell) => cell.trim() !== '')) this.rows++
     // The cells of an invalid row may be in the wrong columns.
     if (cells.slice(this.kinds.length).some((cell) => cell.trim() !== '')) return
     for (const [column, kind] of this.kinds.entries()) {
       const cell = withoutPaddedQuotes(cells[column] ?? '')
-      if (kind === 'ignored' || !/\d/.test(cell)) continue
-      this.mayHaveComma ||= COMMA_PRICE.test(cell) || DOTTED_DATE.test(cell)
-      if (kind === 'text') continue
-      const text = (/[\x80-\xff]/.test(cell) ? Buffer.from(cell, 'latin1').toString() : cell).trim()
+      if (kind === 'text' || !/\d/.test(cell)) continue
+      const text = cell.trim()
       const readings = kind === 'time' ? spelledTime(text) : spelledNumber(text)
       if (typeof readings !== 'object' || this.given(readings) !== undefined) continue
       if (this.options.missing?.includes(text) === true) continue
@@ -109,23 +93,15 @@ export class Dialect {
     }
   }
 
-  /** The first cell that later rows could give another meaning, and the options that avoid that. */
-  firstOpen(): { line: number; text: string; choices: string } | undefined {
-    const open = this.questions().find((it) => it.assumed === undefined && !this.isCertain(it))
-    return open && { line: open.line, text: open.text, choices: choicesOf(open.readings) }
-  }
-
   /**
    * Call before rows are read. Throws a usage error if one row decides how others are read, or if
    * earlier rows were misread.
-   * @param isShort whether the whole input has too few rows to confirm what one of them shows
-   * @param endLine the first line that is not read yet
+   * @param isShort whether there are too few rows to confirm what one of them shows
    */
-  settle(isShort: boolean, endLine = Infinity): void {
+  settle(isShort: boolean): void {
     if (this.isSettled) return
     for (const sample of this.questions()) {
       const { line, text, readings, assumed } = sample
-      if (line >= endLine) return
       const meaning = this.meaningOf(sample)
       const decisive = isShort ? undefined : this.decisiveFor(sample)
       if (assumed !== undefined && meaning !== assumed) {
@@ -141,7 +117,7 @@ export class Dialect {
       }
       sample.assumed = meaning
     }
-    this.isSettled = true
+    this.isSettled = !isShort
     this.hasNewQuestion = false
   }
 
@@ -160,15 +136,13 @@ export class Dialect {
   time(column: number, text: string): string | undefined {
     const spelled = spelledTime(text)
     const time = this.read(column, spelled)
-    const { dateOrder, warn } = this.options
+    const { dateOrder } = this.options
     if (typeof spelled === 'object' && dateOrder === undefined) {
       const [order, another] = [...spelled.values].filter(([, value]) => value === time)
       if (another === undefined) this.report(column, spelled, order![0])
     }
     if (time !== undefined && time !== text && !text.includes(time.slice(0, 4))) {
-      warn?.(
-        `a year of two digits is read as one from ${1900 + CENTURY_PIVOT} to ${1999 + CENTURY_PIVOT}`,
-      )
+      checkAccepted('short-years', this.options, 'its year has no century')
     }
     return time
   }
@@ -181,9 +155,7 @@ export class Dialect {
     const text = cell.trim()
     const spelled = spelledNumber(text)
     if (typeof spelled !== 'object' || IDENTIFIER.test(text)) return cell
-    const { decimal, warn } = this.options
-    if (decimal === 'comma' && spelled.values.has(decimal) && DOTTED_GROUPS.test(text))
-      warn?.('with --decimal comma, a cell such as 555.123.456 is read as a number')
+    const { decimal } = this.options
     if (decimal !== undefined) return spelled.values.get(decimal) ?? cell
     const isMisread = spelled.values.get('point') === text && this.read(column, spelled) !== text
     if (isMisread) throw ambiguity(spelled)
@@ -200,14 +172,9 @@ export class Dialect {
     }
     if (!isAmbiguous(spelled)) return [...spelled.values.values()][0]
     const signature = signatureOf(column, spelled)
-    const choice = this.choices.get(signature) ?? this.choose(column, spelled)
-    this.choices.set(signature, choice)
-    const { convention, isDefault } = choice
+    const convention = this.choices.get(signature) ?? this.choose(column, spelled)
     if (convention === undefined) throw ambiguity(spelled)
-    if (convention === 'point' && isDefault === true && this.mayHaveComma)
-      this.options.warn?.(
-        'a point as in 1.234 is read as a decimal point; if it separates thousands, use --decimal comma',
-      )
+    this.choices.set(signature, convention)
     return spelled.values.get(convention)
   }
 
@@ -268,24 +235,6 @@ export class Dialect {
     return [...this.samples.values()].filter(({ readings }) => isAmbiguous(readings))
   }
 
-  /**
-   * Only two rows of its own column make a meaning certain, since they outrank other columns and
-   * the defaults. That holds for a `json` cell too, which evidence for a decimal comma refuses.
-   */
-  private isCertain(sample: Sample): boolean {
-    const { column, readings } = sample
-    if (this.meaningOf(sample) === undefined || this.decisiveFor(sample) !== undefined) return false
-    const own = [...this.samples.values()].filter(
-      (it) => it.column === column && it.readings.form === readings.form,
-    )
-    return own.every(({ line: typo }) => {
-      const evidence = own.filter((it) => it.isConfirmed || it.line !== typo)
-      const fits = (each: Convention): boolean =>
-        evidence.every((it) => it.readings.values.has(each))
-      return !isAmbiguous(readings, conventionsOf(readings).filter(fits))
-    })
-  }
-
   /** A cell without whose row the sample would be read in another way. */
   private decisiveFor(sample: Sample): Sample | undefined {
     const meaning = this.meaningOf(sample)
@@ -298,11 +247,11 @@ export class Dialect {
   }
 
   private meaningOf({ column, readings }: Sample, withoutLine?: number): string | undefined {
-    const { convention } = this.choose(column, readings, withoutLine)
+    const convention = this.choose(column, readings, withoutLine)
     return convention && readings.values.get(convention)
   }
 
-  private choose(column: number, readings: Readings, withoutLine?: number): Choice {
+  private choose(column: number, readings: Readings, withoutLine?: number): Convention | undefined {
     const evidence = [...this.samples.values()].filter(
       (it) => it.readings.form === readings.form && (it.isConfirmed || it.line !== withoutLine),
     )
@@ -312,15 +261,9 @@ export class Dialect {
       evidence.filter((it) => this.kinds[it.column] !== 'json'),
     ]) {
       left = left.filter((each) => scope.every((it) => it.readings.values.has(each)))
-      if (!isAmbiguous(readings, left)) return { convention: left[0] }
+      if (!isAmbiguous(readings, left)) return left[0]
     }
-    if (readings.form === '.' && !left.includes('ymd'))
-      return { convention: 'dmy', isDefault: true }
-    // Programs write 1.250 for a fraction, so a point needs no proof unless 1,250 occurs too.
-    const isPoint =
-      isFraction(readings) &&
-      evidence.every((it) => !isAmbiguous(it.readings) || isFraction(it.readings))
-    return { convention: isPoint ? 'point' : undefined, isDefault: true }
+    return undefined
   }
 }
 
@@ -332,15 +275,11 @@ function isAmbiguous(readings: Readings, conventions = conventionsOf(readings)):
   return conventions.some((it) => readings.values.get(it) !== readings.values.get(conventions[0]!))
 }
 
-function isFraction({ values }: Readings): boolean {
-  return values.get('point')?.includes('.') === true
-}
-
 /** Cells with the same signature are the same evidence, and are read by the same convention. */
 function signatureOf(column: number, readings: Readings): string {
   const meanings = [...readings.values.values()]
   const fits = conventionsOf(readings).map((it, at) => `${it}${meanings.indexOf(meanings[at]!)}`)
-  return `${column} ${readings.form} ${fits.join()} ${isAmbiguous(readings) && isFraction(readings)}`
+  return `${column} ${readings.form} ${fits.join()}`
 }
 
 function optionOf({ form }: Readings): string {

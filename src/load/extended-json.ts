@@ -6,6 +6,8 @@ import { parseInstant } from '../base/instant.ts'
 import { isRecord } from '../base/is-record.ts'
 import { quoted } from '../base/printable.ts'
 import { JsonReader } from '../versions/json/reader.ts'
+import { checkAccepted, type AcceptOptions } from './accepted.ts'
+import { isRounded } from './spellings.ts'
 
 /** Each takes the content of a wrapper, and returns JSON, or undefined if there is none for it. */
 const WRAPPERS = new Map<string, (text: string) => string | undefined>([
@@ -17,8 +19,6 @@ const WRAPPERS = new Map<string, (text: string) => string | undefined>([
   ['$numberDouble', (text) => numberText(text.replace(/\.0$/, ''))],
   ['$numberDecimal', numberText],
 ])
-/** A double keeps every decimal number with up to 15 significant digits. */
-const LONG_DECIMAL = /^[^e]*[1-9](?:\.?\d){14,}\.?[1-9]/i
 /** In characters, with room to spare. */
 const UUID_JSON_MAX = 100
 
@@ -26,7 +26,7 @@ const UUID_JSON_MAX = 100
  * Throws a usage error for a value such as `NaN`.
  * @param text the valid JSON of the field `field` of a record
  */
-export function plainJson(text: string, field: string, warn?: (text: string) => void): string {
+export function plainJson(text: string, field: string, options: AcceptOptions): string {
   if (!text.includes('"$')) return text
   const reader = new JsonReader(text)
   const read = (path: string): string => {
@@ -48,8 +48,8 @@ export function plainJson(text: string, field: string, warn?: (text: string) => 
       throw usageError(
         `${quoted(path)}: a document cannot hold the ${name} ${describeValue(value)}; --ignore-column ${quoted(describeValue(field))} leaves the field out`,
       )
-    if (name === '$numberDecimal' && LONG_DECIMAL.test(plain.slice(0, 64)))
-      warn?.('a $numberDecimal with more than 15 digits may be rounded to the nearest double')
+    if (name === '$numberDecimal' && isRounded(plain))
+      checkAccepted('rounding', options, `${quoted(path)} has more digits than a document keeps`)
     return plain
   }
   return read(`/${field}`)

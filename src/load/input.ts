@@ -2,6 +2,8 @@
 import { quoted } from '../base/printable.ts'
 import { describeValue } from '../base/describe-value.ts'
 import { usageError } from '../base/exit.ts'
+import { UTF8_ADVICE } from '../base/text-encoding.ts'
+import { statesType } from '../syntax/values.ts'
 import { CONSUL_EXPORT, mayBecomeConsulExport } from './consul.ts'
 import { DELIMITERS, layoutByHeader, layoutWithoutHeader, type CsvLayout } from './csv-header.ts'
 import { csvRecords, type CsvOptions } from './csv-records.ts'
@@ -9,7 +11,7 @@ import { collectionRecords, detectCollection } from './json-collections.ts'
 import { elementRecords, lineRecords } from './json-records.ts'
 import type { InputRecord } from './record.ts'
 import { keyColumnsOf } from './row.ts'
-import { peek, utf8Chunks, withPauses, type Chunks } from './text-stream.ts'
+import { peek, textChunks, withPauses } from './text-stream.ts'
 
 export const INPUT_FORMATS = ['json', 'csv', 'tsv', 'consul', 'etcd', 'map'] as const
 
@@ -21,13 +23,13 @@ export interface InputOptions extends CsvOptions {
   readonly header?: boolean | undefined
   /** The name of the file, if the input is one. */
   readonly file?: string | undefined
-  /** Whether no producer is still writing the input. */
-  readonly isComplete?: boolean
 }
 
 export interface LoadInput {
   /** What the records are, for messages. */
   readonly unit: 'line' | 'element'
+  /** Whether the values are text only because no option states their type. */
+  readonly isUntyped?: boolean
   readonly records: AsyncIterable<InputRecord>
 }
 
@@ -44,14 +46,16 @@ const CSV_FLAGS = [
   ['decimal', '--decimal'],
   ['dateOrder', '--date-order'],
   ['missing', '--missing'],
+  ['text', '--text'],
+  ['textColumn', '--text-column'],
 ] as const
 const NO_DOCUMENTS = '--document does not apply to the values of etcd and Consul, which are bytes'
 
-/**
- * Throws a usage error if the format is not recognized or does not fit the options.
- * @param bytes one character per byte
- */
-export async function openInput(bytes: Chunks, options: InputOptions): Promise<LoadInput> {
+/** Throws a usage error if the format is not recognized or does not fit the options. */
+export async function openInput(
+  bytes: AsyncIterable<Buffer>,
+  options: InputOptions,
+): Promise<LoadInput> {
   const { format, header = true, delimiter } = options
   checkOptions(options)
   const mayBeCsv = format === undefined || format === 'csv' || format === 'tsv'
@@ -70,15 +74,20 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
   }
   // The rows of a slow pipe are loaded as they arrive.
   const { head, isWhole, all } = await peek(
-    await utf8Chunks(options.isComplete === true ? bytes : withPauses(bytes)),
+    options.isPipe === true ? withPauses(textChunks(bytes)) : textChunks(bytes),
     (text, isPaused) =>
       text.length >= HEAD_BYTES ||
       (isJson(text) ? !mayBecomeConsulExport(text) : isPaused && showsLayout(wholeLinesOf(text))),
   )
+  // Zero bytes are valid UTF-8, but no format begins with one.
+  if (head.slice(0, 2).includes('\0'))
+    throw usageError(`the input is not UTF-8 text; ${UTF8_ADVICE}`)
   if (mayBeCsv && !isJson(head) && head.trim() !== '') {
     // The last line of the head may be truncated.
     const layout = layoutOf(isWhole || !header ? head : wholeLinesOf(head), options)
-    if (layout) return { unit: 'line', records: csvRecords(all(layout.offset), layout, options) }
+    const isUntyped = !statesType(options)
+    if (layout)
+      return { unit: 'line', isUntyped, records: csvRecords(all(layout.offset), layout, options) }
     if (isCsv || !SOME_JSON_LINE.test(head)) throw noHeader(head, options)
   }
   if (!isCsv && (options.int ?? options.bytes ?? options.json) && head.trim() !== '') {
@@ -102,12 +111,9 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
   if (JSON_ARRAY.test(head)) return { unit: 'element', records: elementRecords(all(0), reading) }
   const unit = MULTILINE_OBJECT.test(head) ? 'element' : 'line'
   const objects = (unit === 'line' ? lineRecords : elementRecords)(all(0), reading)
-  const hasRows =
-    (format ?? options.keyColumn ?? options.valueColumn) !== undefined ||
-    (options.wholeRow === true && options.target === undefined)
-  if (hasRows || !/^\s*\{/.test(head)) return { unit, records: objects }
-  const mayBeMap = !JSON_LINES_FILE.test(options.file ?? '')
-  const { collection, records } = await detectCollection(objects, mayBeMap, options)
+  if (format !== undefined || !/^\s*\{/.test(head)) return { unit, records: objects }
+  const isLines = JSON_LINES_FILE.test(options.file ?? '')
+  const { collection, records } = await detectCollection(objects, isLines, options)
   if (collection === 'etcd' && options.document === true) throw usageError(NO_DOCUMENTS)
   if (collection === undefined) return { unit, records }
   return { unit: 'element', records: collectionRecords(collection, records, options) }
@@ -131,6 +137,8 @@ function checkOptions(options: InputOptions): void {
     throw usageError('--date-order needs --collection, whose indexes declare the times')
   if (options.missing !== undefined && wholeRow !== true)
     throw usageError('--missing needs --collection or --whole-row')
+  if (options.textColumn !== undefined && wholeRow !== true)
+    throw usageError('--text-column needs --collection or --whole-row')
   if (options.headerLine !== undefined && header === false)
     throw usageError('specify --header-line or --no-header, not both')
   if (options.document === true) {
@@ -139,10 +147,11 @@ function checkOptions(options: InputOptions): void {
       throw usageError('--document cannot be combined with --whole-row, --int, --bytes or --json')
     }
   }
-  const isSingleValue = (valueColumn ?? int ?? bytes) !== undefined || format === 'consul'
+  const isSingleValue =
+    (valueColumn ?? options.text ?? int ?? bytes) !== undefined || format === 'consul'
   if (wholeRow === true && (isSingleValue || header === false)) {
     throw usageError(
-      `${options.target ? '--collection' : '--whole-row'} cannot be combined with --value-column, --int, --bytes, --no-header or --format consul`,
+      `${options.target ? '--collection' : '--whole-row'} cannot be combined with --value-column, --text, --int, --bytes, --no-header or --format consul`,
     )
   }
 }
@@ -174,7 +183,7 @@ function noHeader(head: string, options: InputOptions): Error {
     : 'name its columns with --key-column and --value-column, or use --no-header; --whole-row stores each row as a document'
   if (options.headerLine !== undefined)
     return usageError(`line ${options.headerLine} is no header with the ${columns}\n${advice}`)
-  const first = Buffer.from(/\S[^\r\n]*/.exec(head)![0], 'latin1').toString()
+  const first = /\S[^\r\n]*/.exec(head)![0]
   return usageError(
     `the input is neither JSON objects nor CSV with the ${columns}; it begins with ${quoted(describeValue(first))}\n${advice}`,
   )

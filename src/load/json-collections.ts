@@ -4,23 +4,25 @@
  */
 import { usageError } from '../base/exit.ts'
 import { isRecord } from '../base/is-record.ts'
-import { messageOf } from '../base/message-of.ts'
 import { quoted } from '../base/printable.ts'
 import { describeValue } from '../base/describe-value.ts'
 import { bytesOfBase64, membersOfJson } from '../syntax/exact-json.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
+import { checkAccepted } from './accepted.ts'
 import { valueOfBase64 } from './consul.ts'
 import type { JsonRecord } from './json-records.ts'
-import { FEW_ROWS, type InputRecord } from './record.ts'
+import { errorAt, FEW_ROWS, OptionNeeded, type InputRecord } from './record.ts'
 import {
   fieldNamed,
   keyAmong,
+  keyColumnsOf,
   plainRow,
   valueOfField,
   wholeRowOf,
   type LoadRow,
   type RowOptions,
 } from './row.ts'
+import { wrappedRecords } from './wrapper.ts'
 
 export type Collection = 'map' | 'etcd'
 
@@ -35,17 +37,16 @@ const NESTED_DOCUMENT = /^(?:\[\s*)?\{(?!\s*"\$)/
 const MAP_NOTICE =
   'reading the object as a map from keys to values; to load it as one document, use "kvctl put KEY --document --from-file FILE"'
 const DOCUMENTS_NOTICE = 'reading the object as a map from ids to documents'
-const LEASE_NOTICE = 'the leases of etcd are not loaded: those keys will not expire'
-const PARTIAL_NOTICE = 'the output of etcdctl was limited, and lacks some keys'
 
 /**
  * Recognizes a collection by the first record. An object without a key or value field is a map only
  * if nothing follows it: otherwise it is a row with other names for them.
- * @param mayBeMap false if the input or the options say that it consists of rows
+ * Stops the load at a single object that wraps the records.
+ * @param isLines whether the name of the file says that it consists of rows
  */
 export async function detectCollection(
   records: AsyncGenerator<JsonRecord>,
-  mayBeMap: boolean,
+  isLines: boolean,
   options: RowOptions,
 ): Promise<{ collection: Collection | undefined; records: AsyncIterable<JsonRecord> }> {
   const read: JsonRecord[] = []
@@ -68,7 +69,15 @@ export async function detectCollection(
   const first = await nextText()
   const members = new Map(first?.startsWith('{') === true ? membersOfJson(first) : [])
   const names = [...members.keys()]
-  const { target } = options
+  const { target, keyColumn, valueColumn, wholeRow } = options
+  const hasRows = (keyColumn ?? valueColumn) !== undefined || (wholeRow === true && !target)
+  const mayBeMap = !isLines && !hasRows
+  const wrapped = isLines ? undefined : wrappedRecords([...members])
+  const wrapsIds = keyColumnsOf(options).some((name) => wrapped?.text.includes(`"${name}"`))
+  if (wholeRow === true && wrapsIds && (await nextText()) === undefined)
+    throw new OptionNeeded(
+      `${wrapped!.problem}, or use --format json to store one row, or --format map`,
+    )
   const fields = new Set(names.map((name) => fieldNamed(name, options)))
   const isRow = target ? hasId([...members], options) : fields.has('key') && fields.has('value')
   // A member named `id` does not make the object a row if it is a document like the others.
@@ -76,9 +85,10 @@ export async function detectCollection(
     ? !isRow && !members.has('_id') && [...members.values()].every((it) => /^(?:\{|null$)/.test(it))
     : !fields.has('key') && !fields.has('value')
   let collection: Collection | undefined
-  if (!target && isEtcdOutput(members)) collection = 'etcd'
+  if (!target && !hasRows && isEtcdOutput(members)) collection = 'etcd'
   else if (isMap && names.length > 0 && mayBeMap && (await nextText()) === undefined) {
     if (target) checkNotWrapped([...members])
+    else if (wrapped) throw new OptionNeeded(`${wrapped.problem}, or use --format map`)
     collection = 'map'
     options.warn?.(target ? DOCUMENTS_NOTICE : MAP_NOTICE)
   } else if (mayBeMap && names.length > FEW_ROWS && !isRow && (await nextText()) === undefined) {
@@ -147,7 +157,7 @@ export async function* collectionRecords(
       if (!text.startsWith('{')) throw usageError('expected a JSON object')
       rows = collection === 'map' ? rowsOfMap(text, options) : rowsOfEtcd(text, options)
     } catch (error) {
-      throw usageError(`line ${line}: ${messageOf(error)}`)
+      throw errorAt(`line ${line}`, error)
     }
     const total = rows.reduce((sum, { length }) => sum + length, 0)
     for (const { length, parse } of rows) yield { line, size: (size * length) / total, parse }
@@ -164,25 +174,30 @@ function rowsOfMap(text: string, options: RowOptions): CollectedRow[] {
         if (options.ignoreColumn === undefined) checkValueSize(value, bytesMax)
         return wholeRowOf(membersOfJson(value), key, false, options, bytesMax)
       } catch (error) {
-        throw usageError(`key ${quoted(describeValue(key))}: ${messageOf(error)}`)
+        throw errorAt(`key ${quoted(describeValue(key))}`, error)
       }
     },
   }))
 }
 
-function rowsOfEtcd(text: string, { warn }: RowOptions): CollectedRow[] {
+function rowsOfEtcd(text: string, options: RowOptions): CollectedRow[] {
   // etcdctl omits what is empty.
-  const { header, kvs = [], more } = JSON.parse(text) as Record<string, unknown>
+  const { header, kvs = [], more, count } = JSON.parse(text) as Record<string, unknown>
   if (header === undefined || !Array.isArray(kvs)) {
     throw usageError('expected the output of "etcdctl get -w json", with "header" and "kvs"')
   }
-  if (more === true) warn?.(PARTIAL_NOTICE)
+  const pairs = kvs.filter(isRecord)
+  if (more === true || Number(count) > kvs.length)
+    checkAccepted('partial', options, 'the output of etcdctl was limited, and lacks some keys')
+  if (pairs.length > 0 && pairs.every(({ value }) => value === undefined))
+    checkAccepted('partial', options, 'the output of etcdctl has no values, as with --keys-only')
+  if (pairs.some(({ lease = 0 }) => lease !== 0))
+    checkAccepted('leases', options, 'some keys have a lease, whose expiry the output lacks')
   const rowOf = (pair: unknown): LoadRow => {
-    const { key, value = '', lease = 0 } = isRecord(pair) ? pair : {}
+    const { key, value = '' } = isRecord(pair) ? pair : {}
     if (typeof key !== 'string' || typeof value !== 'string') {
       throw usageError('an item of "kvs" must have a key and a value in base64')
     }
-    if (lease !== 0) warn?.(LEASE_NOTICE)
     return plainRow(bytesOfBase64(key), valueOfBase64(value))
   }
   return kvs.map((pair: unknown) => ({ length: 1, parse: () => rowOf(pair) }))

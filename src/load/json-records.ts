@@ -5,8 +5,7 @@
 import { messageOf } from '../base/message-of.ts'
 import { usageError } from '../base/exit.ts'
 import { checkJson } from '../syntax/exact-json.ts'
-import { textOfBytes } from '../syntax/strict-text.ts'
-import { NOT_UTF8_ADVICE, RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
+import { RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
 import { rowOfJson, type LoadRow, type RowOptions } from './row.ts'
 import type { Chunks } from './text-stream.ts'
 
@@ -73,10 +72,9 @@ export async function* elementRecords(
   splitter.end()
 }
 
-function recordOf(line: number, bytes: string, options: RowOptions): JsonRecord {
-  const decoded = (): string => textOfBytes(Buffer.from(bytes, 'latin1'), 'it', NOT_UTF8_ADVICE)
-  const parse: InputRecord['parse'] = (bytesMax) => parseLoadLine(decoded(), options, bytesMax)
-  return { line, size: bytes.length + 1, parse, text: () => jsonTextOf(decoded()) }
+function recordOf(line: number, text: string, options: RowOptions): JsonRecord {
+  const parse: InputRecord['parse'] = (bytesMax) => parseLoadLine(text, options, bytesMax)
+  return { line, size: Buffer.byteLength(text) + 1, parse, text: () => jsonTextOf(text) }
 }
 
 class ElementSplitter {

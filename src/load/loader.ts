@@ -7,8 +7,8 @@
  * it cannot be resolved, the load fails and lists the put in `unresolved`, and the next load
  * resolves it before it starts.
  *
- * An invalid line is reported and skipped. A put rejected with OVERLOADED is retried until it is
- * admitted. A put that fails because the cluster is unreachable aborts the load.
+ * An invalid line is reported and skipped, and an ambiguous one stops the load. A put rejected with
+ * OVERLOADED is retried until it is admitted. One that cannot reach the cluster aborts the load.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { messageOf } from '../base/message-of.ts'
@@ -20,7 +20,7 @@ import type { PutOptions } from '../client/index.ts'
 import { toKey, type KeyInput } from '../client/wire/keys.ts'
 import type { AnyValue } from '../client/wire/values.ts'
 import { CliError, exitCodeOf } from '../base/exit.ts'
-import type { InputRecord } from './record.ts'
+import { errorAt, OptionNeeded, type InputRecord } from './record.ts'
 import type { LoadRow } from './row.ts'
 import { SeenKeys } from './seen-keys.ts'
 
@@ -49,6 +49,8 @@ export interface LoaderOptions {
   readonly now: () => number
   /** Returns the limit on a value. It is called once, and only if there is a large row. */
   readonly valueBytesMax?: () => Promise<number>
+  /** Rejects to stop the load before a row is stored. */
+  readonly check?: ((row: LoadRow) => Promise<void>) | undefined
   /** Called before each put, with the keyspace that its row names. */
   readonly onPut?: (keyspace: string | undefined) => void
   /** `number` counts the records from 1. Several elements of an array may share a `line`. */
@@ -160,6 +162,7 @@ export class Loader {
       }
       line = { number, record, row, key: toKey(row.key) }
     } catch (error) {
+      if (error instanceof OptionNeeded) throw errorAt(`line ${record.line}`, error)
       this.badLine(number, record, error)
       return
     }
@@ -191,6 +194,7 @@ export class Loader {
       ...(keyspace === undefined ? {} : { keyspace }),
     }
     try {
+      if (this.options.check !== undefined) await this.options.check(row)
       for (let tries = 1; !(await this.tryPut(row, options)); tries++) {
         if (tries >= TRIES_MAX)
           throw new RingKvError('NO_QUORUM', 'the response was lost repeatedly')

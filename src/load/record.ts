@@ -1,5 +1,6 @@
 /** The record type that the readers of all input formats pass to the loader. */
 import { CliError, EXIT_USAGE, usageError } from '../base/exit.ts'
+import { messageOf } from '../base/message-of.ts'
 import { formatBytes } from '../syntax/units.ts'
 import type { LoadRow } from './row.ts'
 
@@ -32,11 +33,15 @@ export function recordTooLong(line: number): CliError {
   )
 }
 
-/** A cell needs an option that may also change how the rows before it are read. */
+/** Stops the load: the input is ambiguous, and the option may also change the earlier rows. */
 export class OptionNeeded extends CliError {
   constructor(message: string) {
     super(EXIT_USAGE, message)
   }
 }
 
-export const NOT_UTF8_ADVICE = 'save the file as UTF-8, or write bytes as {"bytes":"<base64>"}'
+/** Adds the place to an error, which still stops the load if it did. */
+export function errorAt(place: string, error: unknown): CliError {
+  const message = `${place}: ${messageOf(error)}`
+  return error instanceof OptionNeeded ? new OptionNeeded(message) : usageError(message)
+}

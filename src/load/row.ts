@@ -1,7 +1,8 @@
 /**
- * The fields of a row, the same in every input format. A field is used or reported: dropping one
- * silently could store a value in the wrong keyspace or without its TTL.
+ * The fields of a row, the same in every input format. A field is used, or ignored by an
+ * option: dropping one could lose data, or store a value without its TTL.
  */
+import { systemClock } from '../base/clock.ts'
 import { isRecord } from '../base/is-record.ts'
 import { quoted } from '../base/printable.ts'
 import { durationOf } from '../base/quantities.ts'
@@ -13,9 +14,12 @@ import { parseMoment } from '../syntax/times.ts'
 import { membersOfJson } from '../syntax/exact-json.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
 import { parseDocument, valueOfJson } from '../syntax/values.ts'
+import { checkAccepted, type AcceptOptions } from './accepted.ts'
 import { consulValue } from './consul.ts'
 import { plainJson } from './extended-json.ts'
+import { OptionNeeded } from './record.ts'
 import { ID_FIELDS, objectText, type Member, type TargetCollection } from './target-collection.ts'
+import { wrappedRecords } from './wrapper.ts'
 
 export interface LoadRow {
   readonly key: KeyInput
@@ -28,11 +32,11 @@ export interface LoadRow {
   readonly keyspace: string | undefined
 }
 
-export interface RowOptions {
+export interface RowOptions extends AcceptOptions {
   readonly keyColumn?: string | undefined
-  /** If set, unknown fields are ignored without a warning. */
+  /** If set, unknown fields are ignored. */
   readonly valueColumn?: string | undefined
-  /** Fields that are ignored without a warning, even `ttl`, `expiry` and `keyspace`. */
+  /** Fields to ignore, even `ttl`, `expiry` and `keyspace`. An unnamed column has its number. */
   readonly ignoreColumn?: readonly string[] | undefined
   /** Whether the value is the whole row, as a document. */
   readonly wholeRow?: boolean | undefined
@@ -48,7 +52,8 @@ export interface RowOptions {
   readonly keyspace?: string | undefined
 }
 
-export type Field = 'key' | 'value' | 'expiry' | 'ttl' | 'keyspace'
+type OptionalField = 'expiry' | 'ttl' | 'keyspace'
+export type Field = 'key' | 'value' | OptionalField
 export type Fields = Partial<Record<Field, string>>
 /** Returns the text of a field, or empty text if it is not set. */
 type FieldText = (field: Field) => string
@@ -57,7 +62,9 @@ const OPTIONAL: readonly Field[] = ['expiry', 'ttl', 'keyspace']
 /**
  * Fields that `get` and `watch` print with a row. They describe the old version and are ignored.
  */
-const OUTPUT_ONLY = ['timestamp', 'author', 'context', 'clock', 'token', 'type']
+const OUTPUT_ONLY = ['timestamp', 'author', 'context', 'clock', 'token', 'type', 'trace']
+/** The same for Consul's HTTP API, in lower case. */
+const CONSUL_ONLY = ['createindex', 'modifyindex', 'lockindex', 'session']
 
 /** Bounds the arrays and objects that are parsed in place of a key, a time or a keyspace. */
 const FIELD_BYTES_MAX = 1 << 16
@@ -82,16 +89,24 @@ export function fieldNamed(name: string, options: RowOptions): Field | undefined
   return isIgnored(name, options) ? undefined : OPTIONAL.find((field) => field === plain)
 }
 
-export function isIgnored(name: string, { ignoreColumn = [] }: RowOptions): boolean {
-  return ignoreColumn.some((ignored) => normalized(ignored) === normalized(name))
+export function isIgnored(name: string, { ignoreColumn }: RowOptions): boolean {
+  return isAmong(name, ignoreColumn)
 }
 
-/** Warns that a field is not stored, unless the options say so already. */
-export function warnUnused(name: string, options: RowOptions): void {
-  if (options.valueColumn !== undefined || options.wholeRow === true || isIgnored(name, options))
-    return
-  options.warn?.(
-    `the field ${quoted(describeValue(name))} is ignored: it is not one of key, value, ${OPTIONAL.join(', ')}`,
+export function isAmong(name: string, names: readonly string[] = []): boolean {
+  return names.some((each) => normalized(each) === normalized(name))
+}
+
+/** Stops the load at a field whose content would not be stored, unless the options say so. */
+export function checkUnused(name: string, options: RowOptions): void {
+  if (options.valueColumn !== undefined || isIgnored(name, options)) return
+  const shown = quoted(describeValue(name))
+  const consul =
+    normalized(name) === 'flags' && options.isConsul !== true
+      ? '; for rows from Consul, use --format consul'
+      : ''
+  throw new OptionNeeded(
+    `the field ${shown} would be lost: drop it with --ignore-column ${shown}, drop all other fields with --value-column, or keep them with --whole-row${consul}`,
   )
 }
 
@@ -117,14 +132,23 @@ export function rowOfJson(text: string, options: RowOptions, bytesMax?: number):
     else if (field in fields) throw usageError(`"${field}" is given twice`)
     else fields[field] = member
   }
-  if (fields.key === undefined) throw missingKey(options)
+  if (fields.key === undefined) throw missingKey(all, options)
   if (fields.value === undefined) {
-    throw usageError(`${quoted(valueColumn)} is missing; --whole-row stores the row as a document`)
+    const advice = wrappedRecords(all)?.problem.concat(', or use --whole-row')
+    throw usageError(
+      `${quoted(valueColumn)} is missing; ${advice ?? '--whole-row stores the row as a document'}`,
+    )
   }
-  for (const name of unused) if (!OUTPUT_ONLY.includes(name)) warnUnused(name, options)
   const { isConsul = false } = options
-  if (!isConsul && unused.some((name) => normalized(name) === 'flags')) {
-    options.warn?.('if these rows are from Consul, use --format consul to decode their base64')
+  const isOutput =
+    members.has('timestamp') &&
+    members.has('author') &&
+    (members.has('context') || members.has('token'))
+  for (const name of unused) {
+    const text = members.get(name)
+    if (text === 'null' || text === '""' || (isOutput && OUTPUT_ONLY.includes(name))) continue
+    const isUnsetFlags = normalized(name) === 'flags' && text === '0'
+    if (!isConsul || !(isUnsetFlags || isAmong(name, CONSUL_ONLY))) checkUnused(name, options)
   }
   const value = isConsul ? consulValue(fields.value) : valueOfField(fields.value, options, bytesMax)
   return rowOf(
@@ -157,13 +181,13 @@ export function wholeRowOf(
   options: RowOptions,
   bytesMax: number | undefined,
 ): LoadRow {
-  const { target, warn } = options
+  const { target } = options
   const stored = members
     .filter(([name]) => !isIgnored(name, options))
-    .map(([name, json]): Member => [name, target && json ? plainJson(json, name, warn) : json])
+    .map(([name, json]): Member => [name, target && json ? plainJson(json, name, options) : json])
   const text = objectText(target && isCsv ? target.nested(stored) : stored)
   checkValueSize(text, bytesMax)
-  const row = plainRow(target?.keyOf(key) ?? key, parseDocument(text))
+  const row = plainRow(target?.keyOf(key, options) ?? key, parseDocument(text))
   target?.check(row.value, isCsv)
   return row
 }
@@ -188,14 +212,14 @@ export function keyAmong(
         'this row is from a dump and has its whole key: load it without --collection',
       )
     if (options.target === undefined) return keyOfJson(text, { keyColumn })
-    const id = plainJson(text, keyColumn)
+    const id = plainJson(text, keyColumn, options)
     if (/^\{\s*"\$/.test(id))
       throw usageError(
         `${quoted(keyColumn)} has a type without a text form; name another field with --key-column`,
       )
     return keyOfJson(id, { keyColumn })
   }
-  throw missingKey(options)
+  throw missingKey(members, options)
 }
 
 /** The names under which the key is looked for, in order of preference. */
@@ -203,10 +227,14 @@ export function keyColumnsOf({ keyColumn, target }: RowOptions): readonly string
   return keyColumn === undefined && target !== undefined ? ID_FIELDS : [keyColumn ?? 'key']
 }
 
-function missingKey(options: RowOptions): Error {
-  const advice =
-    options.keyColumn === undefined ? '; name the field of the key with --key-column' : ''
-  return usageError(`${keyColumnsOf(options).map(quoted).join(' or ')} is missing${advice}`)
+function missingKey(members: readonly (readonly [string, string])[], options: RowOptions): Error {
+  const advice = [
+    wrappedRecords(members)?.problem,
+    options.keyColumn === undefined ? 'name the field of the key with --key-column' : undefined,
+  ].flatMap((text) => text ?? [])
+  return usageError(
+    `${keyColumnsOf(options).map(quoted).join(' or ')} is missing${advice.length > 0 ? '; ' : ''}${advice.join(', or ')}`,
+  )
 }
 
 /** A row without an expiry or a keyspace. */
@@ -222,6 +250,13 @@ export function rowOf(
   options: RowOptions,
 ): LoadRow {
   const expiry = optionalField(fields, 'expiry', expiryOf, options) ?? 0
+  // Only kvctl writes microseconds. Another past time may be the best-before date of a product.
+  if (expiry > 0 && expiry <= systemClock.wallMicros() && !/^\d{16}$/.test(fields('expiry').trim()))
+    checkAccepted(
+      'expiry',
+      options,
+      '"expiry" has passed; --ignore-column expiry stores the row for good',
+    )
   const ttlMs = optionalField(fields, 'ttl', ttlOf, options) ?? 0
   if (expiry > 0 && ttlMs > 0) throw usageError('specify "expiry" or "ttl", not both')
   const keyspace = optionalField(fields, 'keyspace', String, options)
@@ -234,30 +269,29 @@ export function rowOf(
 }
 
 /**
- * A file with its own name for the value was not written for this command, so its `expiry` may be
- * that of a product. There, a valid field applies and an invalid one does not, each with a warning.
+ * A file with its own names for the key or the value was not written for this command, so its
+ * `expiry` may be that of a product.
  */
 function optionalField<Parsed>(
   textOf: FieldText,
-  field: Field,
+  field: OptionalField,
   parse: (text: string) => Parsed,
-  { keyColumn = 'key', valueColumn = 'value', warn }: RowOptions,
+  options: RowOptions,
 ): Parsed | undefined {
-  const hasOwnValue = normalized(valueColumn) !== 'value'
+  const { keyColumn = 'key', valueColumn = 'value' } = options
   const advice = `--ignore-column ${field} ignores it`
-  try {
-    const text = textOf(field).trim()
-    if (text === '') return undefined
-    const parsed = parse(text)
-    if (hasOwnValue || normalized(keyColumn) !== 'key') {
-      warn?.(`the field "${field}" sets the ${field} of each key; ${advice}`)
+  const read = <Result>(get: () => Result): Result => {
+    try {
+      return get()
+    } catch (error) {
+      throw usageError(`${(error as Error).message}; ${advice}`)
     }
-    return parsed
-  } catch (error) {
-    if (!hasOwnValue) throw usageError(`${(error as Error).message}; ${advice}`)
-    warn?.(`the field "${field}" is ignored where it is not a valid ${field} (see --help)`)
-    return undefined
   }
+  const text = read(() => textOf(field).trim())
+  if (text === '') return undefined
+  if (normalized(keyColumn) !== 'key' || normalized(valueColumn) !== 'value')
+    checkAccepted(field, options, `the field "${field}" may not be meant for the key; ${advice}`)
+  return read(() => parse(text))
 }
 
 /** A number gives the same key as in CSV. */

@@ -42,6 +42,21 @@ export function spelledNumber(text: string): Spelled {
   return readingsOf('number', DECIMAL_MARKS, read) ?? numberText(text)
 }
 
+/** Whether a document would store a JSON number with other significant digits. */
+export function isRounded(json: string): boolean {
+  const digitsOf = (text: string): string =>
+    text
+      .replace(/e.*|\D/gi, '')
+      .replace(/^0+/, '')
+      .replace(/(?<!0)0+$/, '')
+  const digits = digitsOf(json)
+  // A double keeps 15 digits, and integers are stored exactly.
+  if (digits.length <= 15 || /^-?\d+$/.test(json)) return false
+  const number = Number(json)
+  const spellings = [String(number), number.toPrecision(Math.min(digits.length, 100))]
+  return !spellings.map(digitsOf).includes(digits)
+}
+
 const MONTHS =
   'january february march april may june july august september october november december'.split(' ')
 const WEEKDAY = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? /i

@@ -9,6 +9,7 @@ import { quoted } from '../base/printable.ts'
 import { toKeyBound, type KeyInput } from '../client/wire/keys.ts'
 import { valuesAt } from '../syntax/field-values.ts'
 import { pathOf } from '../versions/json/text.ts'
+import { checkAccepted, type AcceptOptions } from './accepted.ts'
 
 /** A name and its JSON text; undefined for a field that is left out. */
 export type Member = readonly [name: string, text: string | undefined]
@@ -62,11 +63,16 @@ export class TargetCollection {
     }
   }
 
-  keyOf(given: KeyInput): Uint8Array {
+  keyOf(given: KeyInput, options: AcceptOptions): Uint8Array {
     const id = toKeyBound(given, 'the id')
     if (/^ *$/.test(id)) throw usageError('the id is empty')
-    if (this.prefix !== '' && id.startsWith(this.prefix))
-      this.warn("an id starts with the collection's prefix, so its key has that prefix twice")
+    // An id may begin like a prefix without a separator by chance.
+    if (/[^a-z\d]$/i.test(this.prefix) && id.startsWith(this.prefix))
+      checkAccepted(
+        'prefixed-ids',
+        options,
+        "the id starts with the collection's prefix, which its key would have twice",
+      )
     return Buffer.concat([keyBytes(this.prefix), keyBytes(id)])
   }
 

@@ -1,9 +1,6 @@
-/**
- * Input as a stream of UTF-8 bytes without a byte order mark. Chunks are Latin-1 strings, one
- * character per byte, so that an invalid byte is reported with its row instead of being replaced.
- */
-import { encodingOf } from '../base/text-encoding.ts'
+/** The input of a load, as chunks of text. */
 import { usageError } from '../base/exit.ts'
+import { UTF8_ADVICE } from '../base/text-encoding.ts'
 
 export type Chunks = AsyncIterable<string>
 
@@ -12,23 +9,31 @@ export const PAUSE = ''
 /** The time that a reader spends waiting for input between two pauses, in milliseconds. */
 const PAUSE_MS = 1000
 
-/** Signatures of binary formats that are often passed by mistake. */
-const SIGNATURES: readonly (readonly [start: string, problem: string])[] = [
-  ['\x1f\x8b', 'is compressed with gzip: pipe it through gunzip'],
-  ['PK\x03\x04', 'is a spreadsheet or a ZIP archive: save it as CSV'],
-  ['\xd0\xcf\x11\xe0', 'is a spreadsheet: save it as CSV'],
-  ['\xff\xfe\0\0', 'is UTF-32: save it as UTF-8'],
-  ['\0\0\xfe\xff', 'is UTF-32: save it as UTF-8'],
-]
-const SIGNATURE_BYTES = 4
-
-/** Throws a usage error for input that is not text. */
-export async function utf8Chunks(input: Chunks): Promise<Chunks> {
-  const { head, all } = await peek(input, (text) => text.length >= SIGNATURE_BYTES)
-  const signature = SIGNATURES.find(([start]) => head.startsWith(start))
-  if (signature !== undefined) throw usageError(`the input ${signature[1]}`)
-  const { name, markBytes } = encodingOf(Buffer.from(head.slice(0, SIGNATURE_BYTES), 'latin1'))
-  return name === 'utf-8' ? all(markBytes) : transcoded(all(0), name)
+/** Drops a byte order mark. Throws a usage error that names the first line that is not UTF-8. */
+export async function* textChunks(input: AsyncIterable<Buffer>): Chunks {
+  const decoder = new TextDecoder('utf-8', { fatal: true })
+  let line = 1
+  let previous = ''
+  const decode = (bytes?: Buffer): string => {
+    try {
+      return decoder.decode(bytes, { stream: bytes !== undefined })
+    } catch {
+      throw usageError(
+        `line ${line}: the input is not UTF-8 text; ${UTF8_ADVICE}; unpack an archive, and save a spreadsheet as CSV`,
+      )
+    }
+  }
+  for await (const chunk of input) {
+    let text = ''
+    // The decoder does not say where it failed, so it gets one line at a time.
+    for (const part of chunk.toString('latin1').split(/(?<=[\r\n])/)) {
+      text += decode(Buffer.from(part, 'latin1'))
+      if (/[\r\n]/.test(part.slice(-1)) && !(part === '\n' && previous.endsWith('\r'))) line++
+      previous = part || previous
+    }
+    if (text !== '' || chunk.length === 0) yield text
+  }
+  decode()
 }
 
 /** Adds pauses. A steady trickle has them too, and a producer that keeps up has none. */
@@ -81,25 +86,6 @@ export async function peek(
       yield* { [Symbol.asyncIterator]: () => iterator }
     },
   }
-}
-
-async function* transcoded(chunks: Chunks, encoding: string): Chunks {
-  const decoder = new TextDecoder(encoding, { fatal: true })
-  const convert = (chunk: string, stream: boolean): string => {
-    try {
-      const text = decoder.decode(Buffer.from(chunk, 'latin1'), { stream })
-      return Buffer.from(text).toString('latin1')
-    } catch {
-      throw usageError(
-        `the input starts as ${encoding.toUpperCase()} but is not valid ${encoding.toUpperCase()}`,
-      )
-    }
-  }
-  for await (const chunk of chunks) {
-    const text = convert(chunk, true)
-    if (text !== '' || chunk === PAUSE) yield text
-  }
-  convert('', false)
 }
 
 /** The number of line ends in `text`: LF, CR LF or CR. */

@@ -32,7 +32,7 @@ export function readPrivate(path: string, what: string): string {
         `${what}, ${path}, belongs to another user (${stats.uid}): it must belong to you or to root, or be shared with a group (mode 440)`,
       )
     }
-    return decodeText(readFileSync(file))
+    return decodeText(readFileSync(file), path)
   } finally {
     closeSync(file)
   }
@@ -57,7 +57,7 @@ export function permissionProblem(
 export function readPublic(path: string, what: string): string {
   const file = openFile(path, what)
   try {
-    return decodeText(readFileSync(file))
+    return decodeText(readFileSync(file), path)
   } finally {
     closeSync(file)
   }

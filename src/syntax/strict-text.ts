@@ -1,39 +1,9 @@
-/**
- * Strict decoding of input text. Ordinary decoders replace invalid UTF-8 with U+FFFD, which would
- * silently store different text; these functions reject it instead.
- */
-import { isUtf8 } from 'node:buffer'
+/** The files and arguments of a command. */
 import { readFileSync } from 'node:fs'
-import { messageOf } from '../base/message-of.ts'
-import { encodingOf, REPLACEMENT } from '../base/text-encoding.ts'
 import { usageError } from '../base/exit.ts'
-
-const REPLACEMENT_BYTES = Buffer.from(REPLACEMENT)
-
-/**
- * Throws a usage error that names the first invalid byte. `advice` explains how to pass binary
- * data.
- */
-export function textOfBytes(bytes: Buffer, what: string, advice: string): string {
-  const text = bytes.toString('utf8')
-  if (isUtf8(bytes)) return text
-  const position = firstWrongByte(bytes, text)
-  const byte = bytes.toString('hex', position, position + 1)
-  throw usageError(`${what} is not UTF-8 text (byte 0x${byte} at position ${position}); ${advice}`)
-}
-
-/** Like `textOfBytes`, but also accepts UTF-16 and strips a byte order mark. */
-export function textOfFile(bytes: Buffer, what: string, advice: string): string {
-  const { name, markBytes } = encodingOf(bytes)
-  if (name === 'utf-8') return textOfBytes(bytes.subarray(markBytes), what, advice)
-  try {
-    return new TextDecoder(name, { fatal: true }).decode(bytes)
-  } catch {
-    throw usageError(
-      `${what} starts as ${name.toUpperCase()} but is not valid ${name.toUpperCase()}`,
-    )
-  }
-}
+import { messageOf } from '../base/message-of.ts'
+import { quoted } from '../base/printable.ts'
+import { decodeText } from '../base/text-encoding.ts'
 
 /** Content of a file, or of standard input for `-`. Throws a usage error if it cannot be read. */
 export function readInput(path: string): Buffer {
@@ -44,41 +14,15 @@ export function readInput(path: string): Buffer {
   }
 }
 
-/**
- * Throws a usage error for an argument that was not valid UTF-8. Node.js has already decoded the
- * arguments, so the original bytes are read from the operating system where possible.
- * @param commandLine returns the raw arguments, each terminated by a NUL
- */
-export function checkArguments(
-  args: readonly string[],
-  commandLine = (): Buffer => readFileSync('/proc/self/cmdline'),
-): void {
-  if (!args.some((arg) => arg.includes(REPLACEMENT))) return
-  let given: Buffer
-  try {
-    given = commandLine()
-  } catch {
-    return
-  }
-  const advice =
-    'write such bytes in a key as \\xHH, and pass a value as base64 with --bytes or with --from-file'
-  for (let start = 0; start < given.length;) {
-    const end = given.indexOf(0, start)
-    const bytes = given.subarray(start, end < 0 ? given.length : end)
-    textOfBytes(bytes, `the argument "${bytes.toString('utf8')}"`, advice)
-    start += bytes.length + 1
-  }
+export function readText(path: string, options?: Parameters<typeof decodeText>[2]): string {
+  return decodeText(readInput(path), path === '-' ? 'standard input' : path, options)
 }
 
-/** `text` is the lossy decoding of `bytes`. */
-function firstWrongByte(bytes: Buffer, text: string): number {
-  let position = 0
-  for (let from = 0; ; from++) {
-    const next = text.indexOf(REPLACEMENT, from)
-    position += Buffer.byteLength(text.slice(from, next))
-    // The input may contain a genuine U+FFFD.
-    if (!bytes.subarray(position, position + 3).equals(REPLACEMENT_BYTES)) return position
-    position += 3
-    from = next
-  }
+/** Throws a usage error for U+FFFD, which Node.js puts in place of invalid bytes in an argument. */
+export function checkArguments(args: readonly string[]): void {
+  const damaged = args.find((argument) => argument.includes('\ufffd'))
+  if (damaged === undefined) return
+  throw usageError(
+    `the argument ${quoted(damaged)} is not UTF-8 text, or has U+FFFD; write such bytes in a key as \\xHH, and pass a value as base64 with --bytes or with --from-file`,
+  )
 }

@@ -4,7 +4,7 @@ import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { decodeText } from '../../src/base/text-encoding.ts'
 import { resolveConfig, settingsOfFile } from '../../src/config/load.ts'
-import { fileWithVersion } from '../../src/deploy/topology/edit.ts'
+import { withVersion } from '../../src/deploy/topology/edit.ts'
 import { readTopology } from '../../src/deploy/topology/read.ts'
 import { profileProblem } from '../../src/placement/state/nodes.ts'
 import { ENCODINGS } from '../text-variants.ts'
@@ -28,23 +28,19 @@ describe('configuration file encodings and spellings', () => {
     it(`are read the same in ${name}`, () => {
       const text = `${BASE}replicas: 1\n# Größe\ndata: /srv/dätén\n`
       assert.deepEqual(readBytes(encode(text)), read('data: /srv/dätén'))
-      const edited = fileWithVersion(encode(TOPOLOGY), '9.9.9')
-      const { hosts, cluster } = readTopology(decodeText(edited), 'cluster.yaml')
+      const edited = withVersion(decodeText(encode(TOPOLOGY), 'it'), '9.9.9')
+      const { hosts, cluster } = readTopology(edited, 'cluster.yaml')
       assert.deepEqual(hosts, readTopology(TOPOLOGY, 'cluster.yaml').hosts)
       assert.equal(cluster.version, '9.9.9')
     })
   }
 
-  it('may have Latin-1 in comments, but not in values', () => {
-    const latin1 = (lines: string) =>
-      readBytes(Buffer.from(`${BASE}replicas: 1\n${lines}`, 'latin1'))
-    assert.equal(latin1('data: /srv # Größe').data, '/srv')
-    assert.throws(() => latin1('data: /srv/dätén'), /node\.yaml:5:7: this is not UTF-8/)
-    const commented = Buffer.from('# Größe\ncluster: {version: 0.1.0}', 'latin1')
-    assert.equal(
-      fileWithVersion(commented, '0.2.0').toString('latin1'),
-      '# Größe\ncluster: {version: 0.2.0}',
-    )
+  it('are refused in another encoding than UTF-8', () => {
+    for (const bytes of [
+      Buffer.from(`${BASE}data: /srv/dätén`, 'latin1'),
+      Buffer.from(`\ufeff${BASE}`, 'utf16le'),
+    ])
+      assert.throws(() => readBytes(bytes), /node\.yaml: it is not UTF-8 text; save it as UTF-8/)
   })
 
   it('expand ~ in paths', () => {

@@ -290,12 +290,23 @@ describe('kvctl with documents', () => {
     await kvctl('collection define memos --prefix memo:')
     const text = '{"a":1}'
     for (const line of [`put memo:1 '${text}'`, `txn "put memo:1 '{}'"`]) await kvctl(line, 2)
+    const file = fileOf('memos.csv', 'key;value\nmemo:1;{}\n')
+    assert.match(await kvctl(`load ${file}`, 2), /line 2: .*--json/)
     await kvctl('get memo:1', 3)
+    await kvctl(`load ${file} --text`)
     await kvctl(`put memo:1 '${text}' --text`)
     await kvctl(`txn "put memo:2 '{}' --text"`)
     await kvctl(`put memo:3 '${JSON.stringify(text)}' --json`)
     await kvctl(`put outside '${text}'`)
     assert.equal(JSON.parse(await kvctl('get memo:1 -o json')).value, text)
+  })
+
+  it('stops a load at the same ambiguous cell when it is repeated', async () => {
+    const file = fileOf('zips.csv', 'key,zip\nzip:a,90210\nzip:b,02134\n')
+    const load = `load ${file} --whole-row --json`
+    for (let run = 0; run < 2; run++) assert.match(await kvctl(load, 2), /line 3: .*--text-column/)
+    await kvctl(`${load} --text-column zip`)
+    assert.equal(await kvctl('get zip:a'), '{"key":"zip:a","zip":"90210"}')
   })
 
   it('suggests --file for a path in place of a name, but accepts a collection of that name', async () => {

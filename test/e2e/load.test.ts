@@ -48,7 +48,8 @@ describe('loading real data', () => {
     const { current } = cluster
     await current.kvctl(['keyspace', 'create', 'prices'])
     const csv = 'Price list\r\n\r\nSKU;Cents;TTL;Keyspace\r\noats;250;1h;prices\r\n'
-    const load = ['load', '--key-column', 'sku', '--value-column', 'cents', '--int']
+    const columns = ['--key-column', 'sku', '--value-column', 'cents']
+    const load = ['load', ...columns, '--int', '--accept', 'ttl', '--accept', 'keyspace']
     const kv = await current.connect({ keyspace: 'prices' })
     assert.match(
       (await current.kvctl([...load, '--dry-run'], csv)).stdout,

@@ -65,10 +65,7 @@ describe('writing and reading text', () => {
 
   for (const form of ['base64', 'base64url'] as const)
     roundTrips(`bytes in ${form}`, anyBytes, (bytes) => decodeBase64(bytes.toString(form)))
-  for (const form of ['utf8', 'utf16le'] as const)
-    roundTrips(`a file in ${form}`, anyText, (text) =>
-      decodeText(Buffer.from(`\ufeff${text}`, form)),
-    )
+  roundTrips('a text file', anyText, (text) => decodeText(Buffer.from(`\ufeff${text}`), 'it'))
 
   roundTrips('a count', anyUint53, (count) => parseCount(String(count), '--limit', 0))
   roundTrips('a size', anyUint53, (bytes) => parseBytes(String(bytes)))

@@ -27,7 +27,7 @@ describe('kvctl load, given a value far above the limit,', () => {
         [lines.join('\n'), { wholeRow: true }],
         [lines.join('\n'), { wholeRow: true, ignoreColumn: ['other'] }],
         [`[${lines.join()}]`, {}],
-        [`{"a":${large},"b":1}`, {}],
+        [`{"a":${large},"b":1}`, { format: 'map' }],
         [`key,value\na,${cell}\nb,1\n`, { json: true }],
         [`key,value\na,${cell}\nb,1\n`, { document: true }],
         [`key,value\na,${cell}\nb,1\n`, { json: true, wholeRow: true }],
@@ -46,7 +46,7 @@ describe('kvctl load, given a value far above the limit,', () => {
   it('still loads a long row whose value is small', async () => {
     const padded = row('a', list(`${' '.repeat(LIMIT)}"${','.repeat(9)}\\""`, 20))
     const ignored = `{"key":"b","value":1,"other":${list('{}')}}`
-    for (const options of [{}, { wholeRow: true, ignoreColumn: ['other'] }]) {
+    for (const options of [{ valueColumn: 'value' }, { wholeRow: true, ignoreColumn: ['other'] }]) {
       const { rows, errors } = await read(`${padded}\n${ignored}`, options, undefined, LIMIT)
       assert.deepEqual([rows.length, errors], [2, ''])
     }

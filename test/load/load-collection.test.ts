@@ -55,9 +55,9 @@ describe('a load into a collection', () => {
   })
 
   for (const [name, cells] of Object.entries({
-    price: ['1,500', '$5', 'Infinity', '0x10', '1 00', '1,2,3', '1.234,567.8', '-'],
+    price: ['$5', 'Infinity', '0x10', '1 00', '1,2,3', '1.234,567.8', '-'],
     sold: ['2', 'maybe'],
-    at: ['03/01/2026', '2026-02-30', '1767225600', '-1h'],
+    at: ['2026-02-30', '1767225600', '-1h'],
   })) {
     it(`reports the line and column of a ${name} that does not fit`, async () => {
       for (const cell of cells) {
@@ -198,14 +198,7 @@ describe('a load into a collection', () => {
   })
 
   it('warns of what queries would miss', async () => {
-    assert.match((await load('id;price\n1;1.234\n')).warnings(), /decimal point/)
-    assert.match((await load('id;sizes\n1;2,3\n')).warnings(), /JSON array/)
     assert.match((await load('{"id":1,"price":"5"}')).warnings(), /"\/price" are not a number/)
-    assert.match((await load('{"id":"é:1"}')).warnings(), /prefix twice/)
-    assert.match(
-      (await load('{"id":1,"n":{"$numberDecimal":"0.12345678901234567891"}}')).warnings(),
-      /rounded/,
-    )
     const { target, warnings } = await load('id,Price,rank,zip\n1,5,7,x\n')
     target.warnOfUnseenFields()
     assert.match(warnings(), /"\/rank" has no type.*no record .* "\/price"/s)

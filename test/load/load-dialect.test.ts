@@ -60,7 +60,6 @@ describe('kvctl load: the dialect of a CSV file', () => {
     }
     const clean = await column('at', Array<string>(30).fill('14/3/2026'))
     assert.match(clean.warnings, /^.*; decided by 11 of 11 rows so far, .* line 2$/)
-    assert.match((await column('at', ['01.02.2026'])).warnings, /--date-order dmy$/)
   })
 
   it('reads a time that has one meaning', async () => {
@@ -74,9 +73,8 @@ describe('kvctl load: the dialect of a CSV file', () => {
       '03/14/69': '1969-03-14',
       'Fri, 14 Mar 2025 01:20:00 GMT': '2025-03-14T01:20:00Z',
     })) {
-      const { values, warnings } = await column('at', [cell])
+      const { values, warnings } = await column('at', [cell], { accept: ['short-years'] })
       assert.deepEqual(values, [time])
-      assert.equal(warnings.includes('two digits'), !cell.includes(time.slice(0, 4)), cell)
       assert.equal(warnings.includes('month first'), cell.includes('/14/'), cell)
     }
     const invalid = ['31.02.2026', '1.2.3', '13/13/2026', '1 Foo 2026', '3/14/2025 13:00 PM']
@@ -91,55 +89,50 @@ describe('kvctl load: the dialect of a CSV file', () => {
       ['at', ['3/4/2026'], { dateOrder: 'dmy' }, '2026-04-03'],
       ['at', ['3/4/2026', '13/1/2026', '1/13/2026'], { dateOrder: 'mdy' }, '2026-03-04'],
       ['at', ['31.03.26'], { dateOrder: 'dmy' }, '2026-03-31'],
+      ['at', ['01.02.2026'], { dateOrder: 'dmy' }, '2026-02-01'],
+      ['price', ['1.250', '7'], { decimal: 'point' }, 1.25],
     ] as const) {
       const flag = `${name === 'at' ? '--date-order' : '--decimal'} ${Object.values(options).join()}`
-      const { errors } = await column(name, cells)
-      assert.match(errors, new RegExp(`^line 2: .* ambiguous.*${flag} for ${value}`))
-      assert.equal((await column(name, cells, options)).values[0], value)
+      await assert.rejects(
+        column(name, cells),
+        new RegExp(`line 2: .* ambiguous.*${flag} for ${value}`),
+      )
+      const { values } = await column(name, cells, { ...options, accept: ['short-years'] })
+      assert.equal(values[0], value)
     }
     assert.match((await column('price', ['19.99'], { decimal: 'comma' })).errors, /does not fit/)
   })
 
-  it('reads 1.250 by its column, then by the file, and else as 1.25', async () => {
+  it('reads 1.250 by its column, or else by the other columns of numbers', async () => {
     const priceOf = async (text: string) =>
       ((await load(text)).documents['é:a'] as { price: number } | undefined)?.price
     assert.equal(await priceOf(`id;price\na;1.250\n${'b;7\n'.repeat(100)}c;19,99\nd;0,5\n`), 1250)
     assert.equal(await priceOf('id;price;place.lon\na;1.250;13,4\n'), 1250)
     assert.equal(await priceOf('id;price;place.lon\na;1.250;13,4\nb;2.5;1\n'), 1.25)
-    assert.equal(await priceOf('id,price,sizes\na,1.250,\nb,1,"1,2"\n'), 1.25)
-    assert.deepEqual(await column('price', ['1.250']), { values: [1.25], errors: '', warnings: '' })
-    assert.match((await load('id,price,at\na,1.250,31.03.2026\n')).warnings(), /--decimal comma/)
-  })
-
-  it('only warns of a decimal comma in a column of text', async () => {
-    for (const delimiter of ['\t', ';', '|']) {
-      for (const name of ['note', 'zip']) {
-        const text = `id,price,${name}\na,1.250,`.replaceAll(',', delimiter)
-        const { documents, warnings } = await load(`${text}38,40\n`)
-        assert.deepEqual(documents, { 'é:a': { id: 'a', price: 1.25, [name]: '38,40' } })
-        assert.match(warnings(), /--decimal comma/)
-      }
-    }
+    for (const text of ['id,price,sizes\na,1.250,\nb,1,"1,2"\n', 'id;price;zip\na;1.250;38,40\n'])
+      await assert.rejects(load(text), /line 2: .*ambiguous/)
   })
 
   it('stops if a row beyond the look-ahead shows that earlier ones were misread', async () => {
-    const text = `id;price;note\na;1.250;${'x'.repeat(8 << 20)}\nb;19,99;\n`
-    await assert.rejects(load(text, { ignoreColumn: ['note'] }), /line 3: this row contradicts/)
+    const text = `id;price;note\nx;0.5;\ny;0.7;\na;1.250;${'x'.repeat(8 << 20)}\nb;19,99;\n`
+    await assert.rejects(load(text, { ignoreColumn: ['note'] }), /line 5: this row contradicts/)
   })
 
   it('reports the line of a fatal error among rows that are held back', async () => {
-    await assert.rejects(load('id,price\na,1.250\nb,1\nc,"2\n'), /line 4: a quotation mark/)
+    await assert.rejects(load('id,price\na,1.25\nb,1\nc,"2\n'), /line 4: a quotation mark/)
   })
 
   it('applies the decimal mark to --json and --int', async () => {
     const cells = ['1.250', '19,99']
-    const guessed = await column('n', cells, { json: true })
-    assert.deepEqual(guessed.values, ['19,99'])
-    assert.match(guessed.errors, /^line 2: .*--decimal comma for 1250$/)
-    const given = await column('n', [...cells, '007'], { json: true, decimal: 'comma' })
+    await assert.rejects(column('n', cells, { json: true }), /line 2: .*--decimal comma for 1250$/)
+    const given = await column('n', [...cells, '007'], {
+      json: true,
+      decimal: 'comma',
+      accept: ['json-types'],
+    })
     assert.deepEqual(given.values, [1250, 19.99, '007'])
     const counts = 'key;value\na;1.250\nb;3,00\n'
-    assert.match((await read(counts, { int: true })).errors, /^line 2: .*--decimal/)
+    await assert.rejects(read(counts, { int: true }), /line 2: .*--decimal/)
     const { pairs } = await read(counts, { int: true, decimal: 'comma' })
     assert.deepEqual(pairs, Object.entries({ a: 1250n, b: 3n }))
   })
@@ -150,11 +143,13 @@ describe('kvctl load: the dialect of a CSV file', () => {
       ['point', ['38,40', '1,250.5'], ['38,40', 1250.5]],
       ['comma', ['1.5', '1,250.5', '1 250,5'], [1.5, '1,250.5', 1250.5]],
     ] as const) {
-      const result = await column('n', [...texts, ...cells], { json: true, decimal })
+      const result = await column('n', [...texts, ...cells], {
+        json: true,
+        decimal,
+        accept: ['json-types'],
+      })
       assert.deepEqual([result.values, result.errors], [[...texts, ...values], ''])
     }
-    const dotted = await column('n', ['555.123.456'], { json: true, decimal: 'comma' })
-    assert.match(dotted.warnings, /is read as a number/)
   })
 
   it('reads the usual words for a missing value, but keeps them in text', async () => {
@@ -165,7 +160,6 @@ describe('kvctl load: the dialect of a CSV file', () => {
         words.map(() => null),
       )
     assert.deepEqual(await column('zip', ['NA']), { values: ['NA'], errors: '', warnings: '' })
-    assert.match((await load('id,zip,price\na,NA,NA\n')).warnings(), /--missing 'NA'/)
     assert.match((await column('price', ['-'])).errors, /--missing/)
     assert.deepEqual((await load('id,zip,price\n-,-,-\n', { missing: ['-'] })).documents, {
       'é:-': { id: '-', zip: null, price: null },
@@ -173,12 +167,11 @@ describe('kvctl load: the dialect of a CSV file', () => {
   })
 
   it('reads \\N as null in any column, unless it is quoted', async () => {
-    const { documents, errors, warnings } = await load('id,zip,n\na,\\N,\\N\nb,"\\N",\n\\N,,\n')
+    const { documents, errors } = await load('id,zip,n\na,\\N,\\N\nb,"\\N",\n\\N,x,y\n')
     assert.deepEqual(Object.values(documents), [
       { id: 'a', zip: null, n: null },
       { id: 'b', zip: '\\N', n: '' },
     ])
-    assert.match(warnings(), /--missing/)
     assert.match(errors, /^line 4: the key is missing/)
   })
 
@@ -300,9 +293,8 @@ describe('kvctl load: titles and totals', () => {
     assert.match(errors, /^line 4: /)
   })
 
-  it('warns of a total or a footer, but not of a row that is named so', async () => {
-    const warningsOf = async (rest: string) =>
-      (await load(`id,name,price\nada,Ada,1\nbob,Bob,2\n${rest}\n`)).warnings()
+  it('stops at a total or a footer, but not of a row that is named so', async () => {
+    const withRows = (rest: string) => load(`id,name,price\nada,Ada,1\nbob,Bob,2\n${rest}\n`)
     for (const rest of [
       'Total,,3',
       'Yhteensä,,3\n,,',
@@ -310,10 +302,17 @@ describe('kvctl load: titles and totals', () => {
       'Subtotal,,3\ncy,Cy,4',
       'Source: the club,,\nPage 1,,',
     ]) {
-      assert.match(await warningsOf(rest), /^line 4 looks like a total/, rest)
+      await assert.rejects(withRows(rest), /line 4: this looks like a total/, rest)
     }
-    for (const rest of ['total,TotalEnergies,3', 'cy,,3\ndee,Dee,4', 'cy,Cy,', 'cy,,3', 'cy,,'])
-      assert.equal(await warningsOf(rest), '', rest)
+    for (const rest of [
+      'total,TotalEnergies,3',
+      'cy,,3\ndee,Dee,4',
+      'Cy,,3\ndee,Dee,4',
+      'cy,Cy,',
+      'cy,,3',
+      'cy,,',
+    ])
+      assert.equal((await withRows(rest)).errors, '', rest)
     for (const rows of ['a,1\nb,2\nc,', 'a,x\nb,y\nc,', 'Ada,1\nBob,2\nCy,'])
       assert.equal((await warned(`key,value\n${rows}\n`)).warnings, '', rows)
   })

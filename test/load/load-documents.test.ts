@@ -34,15 +34,22 @@ describe('kvctl load: JSON values', () => {
       assert.deepEqual([pairs, warnings], [values.map(([, value]) => ['k', value]), ''])
     }
     const repeated = '{"key":"a","key":"b","value":1,"value":2,"x":{"y":1e999,"y":"\\ud800"}}'
-    assert.deepEqual((await read(repeated)).pairs, [['b', 2n]])
-    const zero = await read('{"id":-0,"value":1,"expiry":-0,"ttl":6.5}', { keyColumn: 'id' })
+    assert.deepEqual((await read(repeated, { ignoreColumn: ['x'] })).pairs, [['b', 2n]])
+    const zero = await read('{"id":-0,"value":1,"expiry":-0,"ttl":6.5}', {
+      keyColumn: 'id',
+      accept: ['expiry', 'ttl'],
+    })
     assert.deepEqual([zero.pairs, zero.rows[0]?.ttlMs], [[['0', 1n]], 6500])
   })
 
   it('takes {"int": …} for a ttl only if it holds an integer', async () => {
     const rows = ['"60"', '60', '1.5'].map((int) => `{"key":"k","v":1,"ttl":{"int":${int}}}`)
-    const ttls = (await warned(rows.join('\n'), { valueColumn: 'v' })).rows.map((it) => it.ttlMs)
-    assert.deepEqual(ttls, [60_000, 60_000, 0])
+    const result = await read(rows.join('\n'), { valueColumn: 'v', accept: ['ttl'] })
+    assert.deepEqual(
+      result.rows.map((it) => it.ttlMs),
+      [60_000, 60_000],
+    )
+    assert.match(result.errors, /^line 3: "ttl" must be/)
   })
 
   it('reads every other value as a document', async () => {
@@ -141,29 +148,40 @@ describe('kvctl load --whole-row', () => {
     }
   })
 
-  it('warns of a column with several types, and of numbers whose spelling changes', async () => {
-    const warningsOf = async (cells: string[], more: InputOptions = {}) => {
+  it('stops at a column of text and JSON, and at numbers that may be codes', async () => {
+    const column = (cells: string[], more: InputOptions = {}) => {
       const rows = cells.map((cell, i) => `k${i};${cell}\n`).join('')
-      return (await warned(`id;a\n${rows}`, { ...WHOLE, json: true, ...more })).warnings
+      return warned(`id;a\n${rows}`, { ...WHOLE, json: true, ...more })
     }
     for (const cells of [
       ['02134', '90210'],
-      ['1', 'null', 'n/a'],
-      ['1', ''],
+      ['1', 'null', 'x'],
       ['true', 'TRUE'],
-      ['[]', '0'],
+      ['12E3'],
+      ['1.9', '1.10'],
+      ['0.12345678901234567890123'],
     ]) {
-      assert.match(
-        await warningsOf(cells),
-        /^the column "a" has both \w+ and \w+;[^\n]*$/,
-        cells.join(),
+      await assert.rejects(column(cells), /column 2 .*--text-column "a".*--accept/, cells.join())
+      const { rows } = await column(cells, { textColumn: ['A'] })
+      assert.deepEqual(
+        rows.map(({ value }) => (value as { a: unknown }).a),
+        cells,
       )
     }
-    for (const cell of ['12E3', '1.10', '5.0', '-0', '0.12345678901234567890123']) {
-      assert.match(await warningsOf([cell, cell]), /^the column "a" .* spelling[^\n]*$/, cell)
-    }
-    assert.equal(await warningsOf(['1', '-19.99', 'null', '9223372036854775807']), '')
-    assert.equal(await warningsOf(['12E3', 'x'], { ignoreColumn: ['a'] }), '')
+    const numbers = [
+      '1',
+      '-19.99',
+      'null',
+      '',
+      '9223372036854775807',
+      '19.90',
+      '5.5',
+      '5.0',
+      '1.5e-7',
+      '0.10000000000000001',
+    ]
+    assert.equal((await column([...numbers, '[]'])).warnings, '')
+    assert.equal((await column(['12E3', 'x'], { ignoreColumn: ['a'] })).warnings, '')
     assert.equal((await warned('id;a\n1;12E3\n2;x\n', WHOLE)).warnings, '')
     const values = await warned('key,value\na,20\nb,19.99\n', { json: true })
     assert.match(values.warnings, /a fraction is stored as a document/)
@@ -180,12 +198,11 @@ describe('kvctl load --whole-row', () => {
     assert.deepEqual(pairs, Object.entries(rows))
   })
 
-  it('omits ignored columns, and reports unnamed ones', async () => {
+  it('omits ignored columns', async () => {
     const options = { ...WHOLE, ignoreColumn: ['ID', 'secret'] }
     for (const text of ['id,a,secret\n1,x,y', '{"id":1,"a":"x","secret":"y"}']) {
       assert.deepEqual((await warned(text, options)).pairs, [['1', { a: 'x' }]])
     }
-    assert.match((await warned(',id\n0,1', WHOLE)).warnings, /column 1 is ignored/)
   })
 
   it('rejects rows that would lose or lack a field', async () => {
@@ -203,7 +220,7 @@ describe('kvctl load --whole-row', () => {
 })
 
 describe('kvctl load: maps and exports', () => {
-  it('reads one object as a map, with a notice, in every encoding', async () => {
+  it('reads one object as a map, with a notice, with any line ends', async () => {
     const map = { a: '1', grün: 2, header: { b: null } }
     for (const text of [JSON.stringify(map), `\n${JSON.stringify(map, undefined, 2)}\n\n`]) {
       assert.match((await warned(text)).warnings, /as a map/)
@@ -240,7 +257,7 @@ describe('kvctl load: maps and exports', () => {
     await assert.rejects(read('{"a":}', { format: 'map' }), /line 1: not JSON/)
   })
 
-  it('decodes the output of etcdctl, and reports what it cannot load', async () => {
+  it('decodes the output of etcdctl, and reports invalid items', async () => {
     const binary = Uint8Array.of(255, 0)
     const kvs = [
       { key: base64('foo'), mod_revision: 2, value: base64('bär') },
@@ -258,8 +275,6 @@ describe('kvctl load: maps and exports', () => {
       ])
       assert.equal(warnings, '')
     }
-    const partial = { ...output, kvs: [{ ...kvs[0], lease: 7587 }], more: true }
-    assert.match((await warned(JSON.stringify(partial))).warnings, /lacks some keys\n.*leases/)
     const damaged = await read(JSON.stringify({ ...output, kvs: [{ key: '?' }, 5, kvs[0]] }))
     assert.match(damaged.errors, /not base64\n.*must have a key/)
     assert.equal(damaged.rows.length, 1)
@@ -272,7 +287,7 @@ describe('kvctl load: maps and exports', () => {
 
   it('yields the records before a truncated one, and then fails', async () => {
     async function* input() {
-      yield await Promise.resolve('{\n"a":1}\n{\n"b"')
+      yield await Promise.resolve(Buffer.from('{\n"a":1}\n{\n"b"'))
     }
     const lines: number[] = []
     const { records } = await openInput(input(), {})

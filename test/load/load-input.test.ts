@@ -34,7 +34,7 @@ const withFields = (fields: object, options?: InputOptions) =>
 
 describe('kvctl load: input', () => {
   for (const [format, text] of Object.entries(FILES)) {
-    it(`reads ${format} in every encoding, wherever its chunks end`, async () => {
+    it(`reads ${format} with any mark and line ends, wherever its chunks end`, async () => {
       for (const [name, encode] of Object.entries(ENCODINGS)) {
         for (const chunkBytes of [1, 7, 1 << 16]) {
           const { pairs, errors } = await read(encode(text), {}, chunkBytes)
@@ -90,7 +90,7 @@ describe('kvctl load: input', () => {
   })
 
   it('keeps the first character of padded cells and of column names', async () => {
-    for (const first of '/_()\x01\x08?é\u00a0') {
+    for (const first of '/_()\x01\x08?é') {
       const text = `${first}x`
       const { pairs } = await read(`${text}, value\n${text}, ${text}\n`, { keyColumn: text })
       assert.deepEqual(pairs, [[text, text]])
@@ -101,14 +101,14 @@ describe('kvctl load: input', () => {
     assert.deepEqual((await read('key, value\n"k " , " v "\n')).pairs, [['k ', ' v ']])
   })
 
-  it('reads quotation marks that would join TSV rows as text', async () => {
-    for (const last of ['27"', 'never closed', '"x" y', 'é""']) {
+  it('reads quotation marks that cannot enclose a TSV cell as text', async () => {
+    for (const last of ['never closed', '"x" y', 'é""']) {
       const rows = Object.entries({ a: '"To be', b: 'grün', c: last, d: '' })
       for (const end of ['\n', '\r\n', '\n\n']) {
         const text = [['key', 'value'], ...rows].map((row) => row.join('\t') + end).join('')
         const { pairs, warnings } = await warned(text, {}, 3)
         assert.deepEqual(pairs, rows)
-        assert.match(warnings, /--quotes csv/)
+        assert.match(warnings, /read as text/)
       }
     }
   })
@@ -133,28 +133,23 @@ describe('kvctl load: input', () => {
   })
 
   it('does not join TSV rows that omit an optional column', async () => {
-    for (const c of ['27"', 'never closed']) {
-      const { pairs } = await warned(`key\tvalue\tttl\na\t"To be\nb\tx\t5m\nc\t${c}\n`)
-      assert.deepEqual(pairs, Object.entries({ a: '"To be', b: 'x', c }))
-    }
+    const text = (c: string) => `key\tvalue\tttl\na\t"To be\nb\tx\t5m\nc\t${c}\n`
+    const { pairs } = await warned(text('open'))
+    assert.deepEqual(pairs, Object.entries({ a: '"To be', b: 'x', c: 'open' }))
+    await assert.rejects(read(text('27"')), /line 2: .*ambiguous.*--quotes/)
   })
 
-  it('decodes a Consul export, and only warns about rows that resemble one', async () => {
+  it('decodes a Consul export, and stops at rows that resemble one', async () => {
     const rows = ['ZGIx', '', '/w=='].map((value) => ({ key: 'k', flags: 0, value }))
     const exported = JSON.stringify(rows, undefined, '\t')
     for (const text of [exported, exported.replaceAll('\n', '\r\n')]) {
       const values = (await warned(text, {}, 3)).rows.map(({ value }) => value)
       assert.deepEqual(values, ['db1', '', Uint8Array.of(255)])
     }
-    for (const { pairs, warnings } of [
-      await warned(JSON.stringify(rows)),
-      await warned(exported, { format: 'json' }),
-      await warned(exported, { valueColumn: 'value' }),
-    ]) {
-      assert.deepEqual(pairs[0], ['k', 'ZGIx'])
-      assert.match(warnings, /--format consul/)
-    }
-    const api = '[{"Key":"a","Value":"ZGIx"},{"Key":"b","Value":null},{"Key":"c","Value":"?"}]'
+    await assert.rejects(read(JSON.stringify(rows)), /--format consul/)
+    assert.deepEqual((await read(exported, { valueColumn: 'value' })).pairs[0], ['k', 'ZGIx'])
+    const api =
+      '[{"Key":"a","Value":"ZGIx","Flags":0,"ModifyIndex":7},{"Key":"b","Value":null},{"Key":"c","Value":"?"}]'
     const { pairs, errors } = await read(api, { format: 'consul' })
     assert.deepEqual(pairs, Object.entries({ a: 'db1', b: '' }))
     assert.match(errors, /not base64/)
@@ -167,33 +162,9 @@ describe('kvctl load: input', () => {
     }
   })
 
-  it('reads a row with an extra field, and warns unless the value column is named', async () => {
-    for (const [text, warning] of [
-      ['{"key":"a","value":"1","note":{"x":[null,1.5]}}', /"note" is ignored/],
-      ['{"Key":"b","key":"a","value":"1"}', /"Key" is ignored/],
-      ['key,value,note\na,1,x', /"note" is ignored/],
-      [',key,value\n0,a,1', /column 1 is ignored/],
-    ] as const) {
-      const { pairs, warnings } = await warned(text)
-      assert.deepEqual(pairs, [['a', '1']])
-      assert.match(warnings, warning)
-      assert.equal((await warned(text, { valueColumn: 'value' })).warnings, '')
-    }
-    assert.equal((await warned('{"key":"a","value":1,"timestamp":1,"type":"put"}')).warnings, '')
-  })
-
-  it('warns about the ttl and expiry of a file with its own column names', async () => {
-    const text = 'host,ip,ttl,expiry\nwww,x,300,2040-01-31'
-    const options = { keyColumn: 'host', valueColumn: 'ip' }
-    const { rows, warnings } = await warned(text, options)
-    assert.deepEqual([rows[0]?.ttlMs, rows[0]?.expiry], [300_000, 0])
-    assert.match(warnings, /"expiry" is ignored.*\n.*--ignore-column ttl/)
-    const ignored = await warned(text, { ...options, ignoreColumn: ['TTL', 'expiry'] })
-    assert.deepEqual([ignored.rows[0]?.ttlMs, ignored.warnings], [0, ''])
-  })
-
   it('reads 1999.0 as an integer, but neither 1.000 nor 1.5', async () => {
-    const { pairs } = await read('key,value\na,1999.0\nb,1.000\nc,1.5', { int: true })
+    await assert.rejects(read('key,value\nb,1.000', { int: true }), /--decimal/)
+    const { pairs } = await read('key,value\na,1999.0\nc,1.5', { int: true })
     assert.deepEqual(pairs, [['a', 1999n]])
   })
 
@@ -213,8 +184,8 @@ describe('kvctl load: input', () => {
   })
 
   it('names the line of an invalid row and reads the others', async () => {
-    const csv = await read(Buffer.from('key,value\na,"1\n2"\nb,1,5\nTotal\nc,grün\nd,\n', 'latin1'))
-    assert.match(csv.errors, /^line 4: expected 2.*found 3.*\nline 5: .*\nline 6: .*not UTF-8.*$/)
+    const csv = await read('key,value\na,"1\n2"\nb,1,5\nTotal\nd,\n')
+    assert.match(csv.errors, /^line 4: expected 2.*found 3.*\nline 5: .*$/)
     assert.deepEqual(csv.pairs, [
       ['a', '1\n2'],
       ['d', ''],
@@ -329,8 +300,22 @@ describe('kvctl load: input', () => {
     await assert.rejects(read('[{"key":"a","value":1},\n'), /ends inside the array/)
     await assert.rejects(read('[\n{"key":"a","val'), /line 2: this row is never closed/)
     await assert.rejects(read('key,value\na,1\nb,"2\nc,3\n'), /line 3: a quotation mark/)
-    await assert.rejects(read(gzipSync('key,value')), /gunzip/)
-    await assert.rejects(read(ENCODINGS['UTF-16BE']!('{"key":"\ud800"}')), /not valid/)
+    for (const bytes of [
+      gzipSync('key,value'),
+      ...['\ufeffa,1\n', 'a,1\n'].map((it) => Buffer.from(it, 'utf16le')),
+    ])
+      await assert.rejects(read(bytes, { header: false }), /not UTF-8 text; .*iconv/)
+  })
+
+  it('stops at the line of a byte that is not UTF-8, wherever the chunks end', async () => {
+    for (const end of ['\n', '\r\n', '\r']) {
+      for (const last of ['b,grün\n', 'b,\xc3']) {
+        const bytes = Buffer.from(`key,value\na,1\n\n${last}`.replaceAll('\n', end), 'latin1')
+        for (const chunkBytes of [1, 5, 1 << 16])
+          await assert.rejects(read(bytes, {}, chunkBytes), /line 4: the input is not UTF-8/)
+      }
+    }
+    assert.deepEqual((await read('key,value\na,\ufffd\n')).pairs, [['a', '\ufffd']])
   })
 
   it('limits nesting and digits before parsing, and reads long escaped text', async () => {
@@ -343,10 +328,10 @@ describe('kvctl load: input', () => {
 
   for (const start of ['{"key":"a","value":"', '[{"key":"a","value":"', 'key,value\na,']) {
     it(`stops reading an endless row at the limit: ${start.replace('\n', ' ')}`, async () => {
-      const piece = 'y'.repeat(1 << 20)
+      const piece = Buffer.alloc(1 << 20, 'y')
       let taken = 0
       async function* endless() {
-        yield await Promise.resolve(start)
+        yield await Promise.resolve(Buffer.from(start))
         for (; ; taken += piece.length) yield piece
       }
       const { records } = await openInput(endless(), {})

@@ -4,27 +4,24 @@ import { Readable } from 'node:stream'
 import fc from 'fast-check'
 import { openInput, type InputOptions } from '../../src/load/input.ts'
 import { PAUSE, withPauses } from '../../src/load/text-stream.ts'
-import { ENCODINGS } from '../text-variants.ts'
 import { load, read } from './read-input.ts'
 
 /** Sends the parts with a pause after each, and counts the rows that have been read by then. */
 async function piped(parts: readonly (string | Buffer)[], options: InputOptions) {
   const pairs: unknown[] = []
   const counts: number[] = []
-  const warnings: string[] = []
   async function* chunks() {
     for (const part of parts) {
-      yield* await Promise.resolve([Buffer.from(part).toString('latin1'), PAUSE])
+      yield* await Promise.resolve([Buffer.from(part), Buffer.from(PAUSE)])
       counts.push(pairs.length)
     }
   }
-  const warn = (text: string): void => void warnings.push(text)
-  const { records } = await openInput(chunks(), { ...options, warn, isComplete: true })
+  const { records } = await openInput(chunks(), { ...options, isPipe: true })
   for await (const record of records) {
     const row = record.parse()
     if (row !== undefined) pairs.push([row.key, row.value])
   }
-  return { pairs, counts, warnings: warnings.join('\n') }
+  return { pairs, counts }
 }
 
 describe('kvctl load: a pipe', () => {
@@ -39,8 +36,6 @@ describe('kvctl load: a pipe', () => {
       assert.deepEqual(pairs, (await read(parts.join(''), options)).pairs)
       assert.deepEqual(counts, [1, 2, 3])
     }
-    const utf16 = ENCODINGS['UTF-16LE with CR LF']!('key,value\na,1\n')
-    assert.deepEqual((await piped([utf16], {})).counts, [1])
   })
 
   it('reads the same rows wherever the pauses fall', async () => {
@@ -56,48 +51,38 @@ describe('kvctl load: a pipe', () => {
     await fc.assert(law)
   })
 
-  it('says that rows wait if it would have to refuse them', async () => {
-    const { target } = await load('')
-    const parts = ['id,at\na,3/4/2026\n', 'b,13/4/2026\n', 'c,14/4/2026\n']
-    const { counts, warnings } = await piped(parts, { target, wholeRow: true })
-    assert.deepEqual(counts, [0, 0, 3])
-    assert.match(warnings, /^rows wait .* --date-order/)
-  })
-
-  it('holds back rows from the first that could be read in two ways', async () => {
-    const { target } = await load('')
-    const parts = ['id;price\na;7\nb;1.250\n', 'c;19,99\n', 'd;5,5\n', 'e;2.500\n']
-    const { counts, pairs, warnings } = await piped(parts, { target, wholeRow: true })
-    assert.deepEqual(counts, [1, 1, 4, 5])
-    assert.deepEqual(pairs, (await read(parts.join(''), { target, wholeRow: true })).pairs)
-    assert.match(warnings, /^rows wait from line 3 .* --decimal comma for 1250/)
-    const named = await piped(parts, { target, wholeRow: true, decimal: 'comma' })
-    assert.deepEqual(named.counts, [2, 3, 4, 5])
-    const untyped = await piped(['key;value\na;1.250\n', 'b;0.5\nc;0.7\n'], { json: true })
-    assert.deepEqual(untyped.counts, [0, 3])
-  })
-
-  it('holds back an untyped number that later rows may make ambiguous', async () => {
-    for (const delimiter of [',', ';', '\t']) {
-      const top = `key${delimiter}value\na${delimiter}1.250\n`
-      const rest = `b${delimiter}"1.300,50"\nc${delimiter}"2.400,75"\n`
-      assert.match((await read(top + rest, { json: true })).errors, /^line 2: .*ambiguous/)
-      await assert.rejects(piped([top, rest], { json: true }), /ambiguous/)
-      const { counts, pairs, warnings } = await piped([top], { json: true })
-      assert.deepEqual([counts, pairs], [[0], (await read(top, { json: true })).pairs])
-      assert.match(warnings, /^rows wait from line 2 .* --decimal point/)
-      assert.deepEqual((await piped([top], { json: true, decimal: 'point' })).counts, [1])
+  it('stops at an ambiguous cell that later rows decide in a file', async () => {
+    const collection = { target: (await load('')).target, wholeRow: true }
+    for (const [parts, options, stop] of [
+      [['id,at\na,3/4/2026\n', 'b,13/4/2026\n'], collection, /--date-order/],
+      [['id;price\na;7\nb;1.250\n', 'c;19,99\n'], collection, /--decimal/],
+      [['key;value\na;1.250\n', 'b;0.5\n'], { json: true }, /--decimal/],
+      [['key,value\na,1\nsum,5\n', 'b,2\n'], {}, /--accept totals/],
+      [['key,value,ttl\na,1,,\n', 'b,2,,\n'], {}, /--ignore-column 4/],
+    ] as const) {
+      assert.equal((await read(parts.join(''), options)).errors, '')
+      await assert.rejects(piped(parts, options), stop)
+      await assert.rejects(piped([parts.join('')], options), stop)
     }
   })
 
-  it('stores the values of a file wherever its producer stalls', async () => {
+  it('holds back no row that an option or an earlier row decides', async () => {
+    const options = { target: (await load('')).target, wholeRow: true }
+    const parts = ['id;price\na;1.250\n', 'b;2.500\n']
+    assert.deepEqual((await piped(parts, { ...options, decimal: 'comma' })).counts, [1, 2])
+    assert.deepEqual((await piped(['id;price\na;19,99\n', parts[1]!], options)).counts, [1, 2])
+    const spare = await piped(['key,value,ttl\na,1,,\n', 'b,2,,\n'], { ignoreColumn: ['4'] })
+    assert.deepEqual(spare.counts, [1, 2])
+  })
+
+  it('stores the values of a file, or stops and names an option', async () => {
     const options = { target: (await load('')).target, wholeRow: true }
     // Each column keeps to one convention, which few of its cells show.
     const column = (open: string[], shown: string[]) =>
       fc
         .constantFrom(...shown)
         .chain((cell) =>
-          fc.array(fc.constantFrom(...open, ...open, cell), { minLength: 16, maxLength: 16 }),
+          fc.array(fc.constantFrom(...open, cell, cell), { minLength: 16, maxLength: 16 }),
         )
     const numbers = column(['1.250', '7'], ['19,99', '0.5', '8'])
     const dates = column(['01.02.2026', '2026-03-04'], ['13.02.2026', '02.13.2026'])
@@ -111,36 +96,20 @@ describe('kvctl load: a pipe', () => {
       ].map((cells) => `${cells.join(delimiter)}\n`)
       const file = await read(lines.join(''), options).catch(() => undefined)
       if (file?.errors !== '') return
-      compared++
-      assert.deepEqual((await piped(lines, options)).pairs, file.pairs)
+      const pipe = await piped(lines, options).catch(String)
+      if (typeof pipe === 'string') assert.match(pipe, /--decimal|--date-order/)
+      else {
+        compared++
+        assert.deepEqual(pipe.pairs, file.pairs)
+      }
     })
-    await fc.assert(law, { numRuns: 100 })
+    await fc.assert(law, { numRuns: 200 })
     assert.ok(compared > 30, `${compared}`)
-  })
-
-  it('judges an extra cell by the first rows, however they arrive', async () => {
-    const usual = (end: string) => Array.from({ length: 11 }, (_, at) => `${at},1,${end}\n`)
-    const top = 'key,price,note\n'
-    await assert.rejects(piped([`${top}a,1,250,\n`, ...usual('')], { wholeRow: true }), /found 4/)
-    const { pairs } = await piped([`${top}a,1,x\n`, ...usual('x,')], { wholeRow: true })
-    assert.equal(pairs.length, 12)
-  })
-
-  it('holds back a row with an extra cell only if it has two readings, and names them', async () => {
-    const top = 'key,value,ttl\n'
-    const others = Array.from({ length: 11 }, (_, at) => `${at},1,\n`).join('')
-    assert.match((await read(`${top}a,1,,\n${others}`)).errors, /^line 2: .*found 4/)
-    const rows = ['a,1,,\n', 'b,2,,\n']
-    const { counts, pairs, warnings } = await piped([top + rows[0]!, rows[1]!], {})
-    assert.deepEqual([counts, pairs.length], [[0, 0], 2])
-    assert.match(warnings, /^rows wait from line 2 .* is spare, or .* lacks quotes; .* the header/)
-    assert.deepEqual((await piped([`key,value,ttl,\n${rows[0]}`, rows[1]!], {})).counts, [1, 2])
-    assert.deepEqual((await piped([`${top},,,\na,1,\n`], {})).counts, [1])
   })
 
   it('stops if a row contradicts those that were passed on', async () => {
     await assert.rejects(
-      piped(['key;value\na;1.250\nb;0.5\nc;0.7\n', 'd;19,99\n'], { json: true }),
+      piped(['key;value\nb;0.5\nc;0.7\na;1.250\n', 'd;19,99\n'], { json: true }),
       /line 5: this row contradicts .*--decimal/,
     )
   })

@@ -82,11 +82,14 @@ const CASES = MODES.chain(({ names, options }) =>
 /** The rows other than `own`, or undefined if the load stops and names an option. */
 async function others(file: Buffer, options: InputOptions, ids: readonly string[], own: number) {
   try {
-    const { documents } = await load(file, options)
+    const { documents } = await load(file, { ...options, accept: ['short-years', 'json-types'] })
     const prefix = 'target' in options ? '' : 'é:'
     return ids.map((id, at) => (at === own ? undefined : documents[prefix + id]))
   } catch (error) {
-    assert.match((error as Error).message, / --(?:decimal|date-order|quotes|delimiter|header-line)/)
+    assert.match(
+      (error as Error).message,
+      / --(?:decimal|date-order|quotes|delimiter|header-line|accept|text)/,
+    )
     return undefined
   }
 }
@@ -119,8 +122,11 @@ describe('kvctl load: one changed cell', () => {
         assert.deepEqual(after, before, JSON.stringify({ files, options }))
       }
     })
-    await fc.assert(law, runs(300))
-    assert.ok(seen.stopped > 10 && seen.compared > 2 * seen.stopped, JSON.stringify(seen))
+    await fc.assert(law, runs(400))
+    assert.ok(
+      seen.stopped > 10 && seen.compared > Math.max(200, seen.stopped),
+      JSON.stringify(seen),
+    )
   })
 
   it('changes no other row of a JSON file', async () => {
@@ -154,7 +160,6 @@ describe('kvctl load: one changed cell', () => {
       ['price;place.lon', '1.250;4', '1.250;4,5', '--decimal'],
       ['price;place.lon', '1.250;4', '19,99;4,5', '--decimal'],
       ['price;place.lon', '1,250;4', '1;4.5', '--decimal'],
-      ['price;place.lon', '1.250;4', '2,500;4', '--decimal'],
       ['at', '03/04/25', '31/09/25', '--date-order'],
       ['at', '03/04/2025', '13/04/2025', '--date-order'],
       ['at', '03.04.2025', '04.13.2025', '--date-order'],
@@ -170,7 +175,9 @@ describe('kvctl load: one changed cell', () => {
   it('decides with a second one, unless both may be days that their months lack', async () => {
     const file = (...cells: string[]) =>
       `id,at\n${[...Array<string>(20).fill('03/04/25'), ...cells].map((it, n) => `${n},${it}\n`).join('')}`
-    const { documents, warnings } = await load(file('98/09/25', '99/06/25'))
+    const { documents, warnings } = await load(file('98/09/25', '99/06/25'), {
+      accept: ['short-years'],
+    })
     assert.deepEqual(documents['é:0'], { id: '0', at: '2003-04-25' })
     assert.match(warnings(), /year first, as with --date-order ymd/)
     await assert.rejects(load(file('31/09/25', '30/02/25')), /may be a typo/)

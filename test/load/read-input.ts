@@ -3,9 +3,10 @@ import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
 import { keyOfText } from '../../src/base/ids.ts'
 import { openInput, type InputOptions } from '../../src/load/input.ts'
+import { errorAt, OptionNeeded } from '../../src/load/record.ts'
 import { TargetCollection } from '../../src/load/target-collection.ts'
 
-/** Rows, and `line N: cause` for invalid ones. */
+/** Rows, and `line N: cause` for invalid ones. Rejects where a load would stop. */
 export async function read(
   input: string | Buffer,
   options: InputOptions = {},
@@ -14,13 +15,15 @@ export async function read(
 ) {
   const bytes = Buffer.from(input).toString('latin1')
   const chunks = bytes.match(new RegExp(`[^]{1,${chunkBytes}}`, 'g')) ?? []
+  const stream = Readable.from(chunks.map((chunk) => Buffer.from(chunk, 'latin1')))
   const rows = []
   const errors = []
-  for await (const record of (await openInput(Readable.from(chunks), options)).records) {
+  for await (const record of (await openInput(stream, options)).records) {
     try {
       const row = record.parse(valueBytesMax)
       if (row !== undefined) rows.push(row)
     } catch (error) {
+      if (error instanceof OptionNeeded) throw errorAt(`line ${record.line}`, error)
       errors.push(`line ${record.line}: ${(error as Error).message}`)
     }
   }

@@ -33,7 +33,7 @@ with open(1, 'w', encoding=encoding, newline='') as file:
 const LOCALES = {
   'en-US': [',', ',.', '%m/%d/%Y %I:%M %p', '#N/A', 'utf-8'],
   'de-DE': [';', '.,', '%d.%m.%Y %H:%M', '#NV', 'utf-8-sig'],
-  'fr-FR': ['\t', '\u202f,', '%d/%m/%Y %H:%M', '', 'utf-16'],
+  'fr-FR': ['\t', '\u202f,', '%d/%m/%Y %H:%M', '', 'utf-8'],
 }
 
 describe('kvctl load: files that Python writes', () => {

@@ -1,45 +1,38 @@
 import assert from 'node:assert/strict'
 import { isUtf8 } from 'node:buffer'
 import fc from 'fast-check'
-import { CliError } from '../../src/base/exit.ts'
-import { checkArguments, textOfBytes } from '../../src/syntax/strict-text.ts'
+import { decodeText } from '../../src/base/text-encoding.ts'
+import { parseScript } from '../../src/cli/kvctl/keys/txn-parser.ts'
+import { checkArguments } from '../../src/syntax/strict-text.ts'
+import { ENCODINGS } from '../text-variants.ts'
 
-const usage = (pattern: RegExp) => (error: unknown) =>
-  error instanceof CliError && error.exitCode === 2 && pattern.test(error.message)
-
-describe('kvctl: input text', () => {
-  it('is decoded exactly, or rejected with the first invalid byte', () => {
+describe('input text', () => {
+  it('is decoded exactly, or rejected with its name', () => {
     const text = fc.string({ unit: 'binary' }).map((part) => Buffer.from(part))
     fc.assert(
       fc.property(text, fc.uint8Array({ maxLength: 4 }), (before, after) => {
         const bytes = Buffer.concat([before, after])
-        if (isUtf8(bytes)) {
-          assert.deepEqual(Buffer.from(textOfBytes(bytes, 'it', '')), bytes)
-          return
-        }
-        assert.throws(
-          () => textOfBytes(bytes, 'it', ''),
-          (error: Error) => {
-            const position = Number(/at position (\d+)/.exec(error.message)![1])
-            return position >= before.length && isUtf8(bytes.subarray(0, position))
-          },
-        )
+        const decode = () => decodeText(bytes, 'me.jpg', { ignoreBOM: true })
+        if (isUtf8(bytes)) assert.deepEqual(Buffer.from(decode()), bytes)
+        else assert.throws(decode, { code: 'INVALID_ARGUMENT', message: /^me.jpg is not UTF-8/ })
       }),
     )
   })
 
-  it('keeps a byte order mark, and distinguishes a genuine U+FFFD from an invalid byte', () => {
-    assert.equal(textOfBytes(Buffer.from('\ufeffa\ufffd'), 'it', ''), '\ufeffa\ufffd')
-    assert.throws(
-      () => textOfBytes(Buffer.from('a\ufffd\xff', 'latin1'), 'me.jpg', 'add --bytes'),
-      usage(/^me.jpg is not UTF-8 text \(byte 0xfd at position 1\); add --bytes$/),
-    )
+  it('is never taken for UTF-16', () => {
+    assert.equal(decodeText(Buffer.of(0x61, 0, 0x62, 0), 'it'), 'a\0b\0')
+    assert.throws(() => decodeText(Buffer.from('\ufeffab', 'utf16le'), 'it'), /iconv -f utf-16/)
+  })
+
+  it('gives the same script with any mark and line ends', () => {
+    const script = 'put grün voilà\nget b\n'
+    for (const encode of Object.values(ENCODINGS))
+      assert.deepEqual(parseScript(decodeText(encode(script), 'it')), parseScript(script))
   })
 
   it('is rejected in an argument whose bytes Node.js has replaced', () => {
-    const given = Buffer.from('node\0kvctl\0get\0a\xff\0', 'latin1')
-    const args = given.toString('utf8').split('\0').slice(0, -1)
-    assert.throws(() => checkArguments(args, () => given), usage(/0xff at position 1.*\\xHH/))
-    checkArguments(['get', 'a\ufffd'], () => Buffer.from('get\0a\ufffd\0'))
+    const damaged = Buffer.from('a\xff', 'latin1').toString()
+    assert.throws(() => checkArguments(['get', damaged]), { exitCode: 2, message: /\\xHH/ })
+    checkArguments(['get', 'grün'])
   })
 })

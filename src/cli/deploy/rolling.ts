@@ -24,9 +24,10 @@ import { restartStep } from '../../deploy/rolling/hosts.ts'
 import { supersede, ProgressFile, type Progress } from '../../deploy/rolling/progress.ts'
 import { roll, RollError } from '../../deploy/rolling/roll.ts'
 import { limitText, stepsOf } from '../../deploy/rolling/steps.ts'
-import { fileWithVersion } from '../../deploy/topology/edit.ts'
+import { withVersion } from '../../deploy/topology/edit.ts'
 import { nodesOf, type Host } from '../../deploy/topology/topology.ts'
 import { CliError, EXIT_UNHEALTHY } from '../../base/exit.ts'
+import { decodeText } from '../../base/text-encoding.ts'
 import { endUpgrade, pinVersion, reachedVersion } from './cluster-version.ts'
 import type { DeploySession } from './session.ts'
 import { reportUnlisted } from './unlisted.ts'
@@ -233,7 +234,7 @@ async function recordVersion(
   }
   adviseConfig(session, hosts, states)
   if (topology.cluster.version === version) return true
-  replaceFile(file, fileWithVersion(readFileSync(file), version))
+  replaceFile(file, withVersion(decodeText(readFileSync(file), file), version))
   return true
 }
 

@@ -365,7 +365,7 @@ export async function withSession(
 function topologyIn(file: string): Topology {
   let text: string
   try {
-    text = decodeText(readFileSync(file))
+    text = decodeText(readFileSync(file), file)
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT'
     throw usageError(

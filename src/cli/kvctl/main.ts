@@ -32,7 +32,7 @@ export async function main(): Promise<void> {
     else if (isStream(command)) setOutputRole('stream')
   })
   try {
-    checkArguments(process.argv)
+    checkArguments(process.argv.slice(2))
     await program.parseAsync()
   } catch (error) {
     await reportFailure(error, kvctlHints(program.opts()))

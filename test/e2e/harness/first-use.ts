@@ -151,7 +151,7 @@ export function firstUse(findNode: () => string): void {
     writeFileSync(photo, bytes)
     const rejected = await run(['put', 'photo', '--from-file', photo])
     assert.equal(rejected.code, 2)
-    assert.match(rejected.stderr, /not UTF-8 text \(byte 0x\w\w at position \d+\); add --bytes/)
+    assert.match(rejected.stderr, /not UTF-8 text; add --bytes/)
     await kvctl('put', 'photo', '--from-file', photo, '--bytes')
     const get = [kvctlProgram(), 'get', 'photo', '--raw']
     assert.deepEqual(execFileSync(node, get, { cwd: directory }), bytes)

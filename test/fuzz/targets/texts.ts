@@ -141,7 +141,7 @@ export const TEXT_TARGETS: readonly Target[] = [
     name: 'a configuration',
     covers: [decodeText],
     form: 'text',
-    sample: (random) => Buffer.from(SETTINGS, oneOf(random, ['utf8', 'utf16le'] as const)),
+    sample: () => Buffer.from(SETTINGS),
     decode: (bytes) => asFile(bytes, (path) => resolveConfig(settingsOfFile(path))),
   },
   {

@@ -25,6 +25,14 @@ export const CLIENTS: MutantGroup = {
       caughtBy: { tests: ['test/load/load-input.test.ts'] },
     },
     {
+      name: 'load-skips-ambiguous-row',
+      rule: 'an ambiguous row stops a load',
+      where: 'src/load/loader.ts',
+      find: 'error instanceof OptionNeeded',
+      put: 'false',
+      caughtBy: { tests: ['test/load/ambiguous-input.test.ts'] },
+    },
+    {
       name: 'one-row-decides-dialect',
       rule: 'no single row of a CSV file decides how the others are read',
       where: 'src/load/dialect.ts',

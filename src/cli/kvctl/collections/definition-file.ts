@@ -14,7 +14,7 @@ import {
 import { encodeIndex } from '../../../net/wire/index-definitions.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOfBase64 } from '../../../syntax/exact-json.ts'
-import { readInput, textOfFile } from '../../../syntax/strict-text.ts'
+import { readText } from '../../../syntax/strict-text.ts'
 
 const QUOTE_ADVICE = 'put text that begins with !, &, | or > in quotation marks'
 const EMPTY_TYPES = ['tag:yaml.org,2002:str', 'tag:yaml.org,2002:null']
@@ -22,7 +22,7 @@ const CURLY_QUOTES = /^[“”„‘’‚«»].*[“”‘’«»]$|^[“„‘
 
 export function readDefinition(path: string): wire.DefineCollectionRequest.$Properties {
   const what = path === '-' ? 'standard input' : path
-  const text = textOfFile(readInput(path), what, 'save it as UTF-8')
+  const text = readText(path)
   if (/^collection {2}/.test(text))
     throw usageError(
       `${what} is a table: print the definition with "kvctl collection show NAME -o yaml"`,

@@ -4,7 +4,7 @@ import { usageError } from '../../../base/exit.ts'
 import type { Operation, PatchOperation } from '../../../client/index.ts'
 import { rootOf } from '../../../client/wire/documents.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
-import { readInput, textOfFile } from '../../../syntax/strict-text.ts'
+import { readText } from '../../../syntax/strict-text.ts'
 import { parseDocument, plainValue } from '../../../syntax/values.ts'
 import { PATCH_ENVELOPE, PATCH_OPS } from '../../../versions/json/patch-steps.ts'
 import { printWrite } from './write-result.ts'
@@ -68,6 +68,5 @@ function patchText(text: string | undefined, { fromFile }: PatchFlags): string {
   if ((text === undefined) === (fromFile === undefined)) {
     throw usageError('specify either a patch or --from-file')
   }
-  const what = fromFile === '-' ? 'standard input' : fromFile!
-  return text ?? textOfFile(readInput(fromFile!), what, 'save it as UTF-8')
+  return text ?? readText(fromFile!)
 }

@@ -3,7 +3,7 @@ import type { KvctlCommand } from '../common/command.ts'
 import type { PutOptions, RingKvClient } from '../../../client/index.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
-import { readInput, textOfBytes, textOfFile } from '../../../syntax/strict-text.ts'
+import { readInput, readText } from '../../../syntax/strict-text.ts'
 import { parseTime } from '../../../syntax/times.ts'
 import { parseDuration } from '../../../syntax/units.ts'
 import { parseValue, statesType, type ValueFlags } from '../../../syntax/values.ts'
@@ -72,7 +72,7 @@ Examples:
       const key = keyOfArgument(name)
       const value = putValue(text, flags)
       const kv = await session.kv()
-      if (!statesType(flags)) await objectTextCheck(session, '--text')(key, value)
+      if (!statesType(flags)) await objectTextCheck(session)(key, value)
       const options: PutOptions = {
         ...overwriteOptions(flags),
         ...(flags.merge === undefined ? {} : { merge: parseMergeRules(flags.merge) }),
@@ -103,12 +103,10 @@ function putValue(text: string | undefined, flags: PutFlags): ReturnType<typeof 
     return parseValue(text, flags)
   }
   if (text !== undefined) throw usageError('specify a value or --from-file, not both')
-  const content = readInput(flags.fromFile)
   if (flags.bytes === true && (flags.text ?? flags.int ?? flags.json ?? flags.document) !== true)
-    return content
-  const what = flags.fromFile === '-' ? 'standard input' : flags.fromFile
-  // Editors on Windows start JSON files with a byte order mark.
-  if (flags.json ?? flags.document)
-    return parseValue(textOfFile(content, what, 'save it as UTF-8'), flags)
-  return parseValue(textOfBytes(content, what, 'add --bytes to store it as raw bytes'), flags)
+    return readInput(flags.fromFile)
+  // Text is stored exactly, but JSON cannot start with a byte order mark.
+  if (flags.json ?? flags.document) return parseValue(readText(flags.fromFile), flags)
+  const advice = 'add --bytes to store it as raw bytes'
+  return parseValue(readText(flags.fromFile, { advice, ignoreBOM: true }), flags)
 }

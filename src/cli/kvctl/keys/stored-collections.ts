@@ -45,16 +45,15 @@ export async function keysOfCollection(
 /**
  * Returns a check for values whose type was not stated. It throws a usage error for the text of a
  * JSON object in a collection.
- * @param textFlag the option that stores such text as it is
  */
-export function objectTextCheck(session: CliSession, textFlag: string) {
+export function objectTextCheck(session: CliSession) {
   const byKeyspace = new Map<string, Promise<CollectionSpec[]>>()
   return async (key: KeyInput, value: unknown, keyspace = session.keyspace): Promise<void> => {
     if (!looksLikeObject(value)) return
     if (!byKeyspace.has(keyspace)) byKeyspace.set(keyspace, storedCollections(session, keyspace))
     const collection = collectionOfKey(await byKeyspace.get(keyspace)!, toKeyBound(key, 'the key'))
     if (collection === undefined) return
-    const remedy = `add --json to store a document, or ${textFlag} to store a string`
+    const remedy = 'add --json to store a document, or --text to store a string'
     throw usageError(objectTextProblem(collection.name, remedy))
   }
 }

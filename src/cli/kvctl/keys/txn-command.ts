@@ -14,7 +14,7 @@ import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
 import { nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
-import { readInput, textOfFile } from '../../../syntax/strict-text.ts'
+import { readText } from '../../../syntax/strict-text.ts'
 import { objectTextCheck } from './stored-collections.ts'
 import { runTraced, TRACE_FLAG, type TraceFlags, type TraceSpan } from './trace.ts'
 import {
@@ -79,7 +79,7 @@ export function addTransactionCommand(program: KvctlCommand): void {
         setOutputRole('delivery')
       }
       const kv = await session.kv()
-      const check = objectTextCheck(session, '--text')
+      const check = objectTextCheck(session)
       for (const put of [...script.then, ...script.else])
         if (put.op === 'put' && untypedPuts.has(put)) await check(put.key, put.value)
       const { output } = session
@@ -100,8 +100,7 @@ function scriptOf(lines: readonly string[], flags: TxnFlags): Script {
     else: (flags.else ?? []).map(parseOperation),
   }
   if (flags.file !== undefined) {
-    const advice = 'write bytes of keys as \\xHH, and values as base64 with --bytes'
-    const fromFile = parseScript(textOfFile(readInput(flags.file), flags.file, advice))
+    const fromFile = parseScript(readText(flags.file))
     script.compare.push(...fromFile.compare)
     script.then.push(...fromFile.then)
     script.else.push(...fromFile.else)

@@ -1,5 +1,5 @@
 /** `kvctl load`: resumable bulk import of JSON or CSV rows from a file or standard input. */
-import { accessSync, constants, createReadStream, statSync } from 'node:fs'
+import { accessSync, constants, createReadStream, fstatSync, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { Option } from 'commander'
 import { formatCount } from '../../../syntax/counted.ts'
@@ -15,20 +15,19 @@ import {
   exitCodeOf,
   usageError,
 } from '../../../base/exit.ts'
+import { READINGS, type Reading } from '../../../load/accepted.ts'
 import { QUOTE_MODES } from '../../../load/csv-quotes.ts'
 import { dryRunTarget } from './dry-run.ts'
 import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from '../../../load/input.ts'
 import { LoadCheckpoint } from '../../../load/load-checkpoint.ts'
 import { Loader, loadFailure } from '../../../load/loader.ts'
-import { OptionNeeded } from '../../../load/record.ts'
 import { DATE_ORDERS, DECIMAL_MARKS } from '../../../load/spellings.ts'
 import { TargetCollection } from '../../../load/target-collection.ts'
-import { storedCollection } from '../keys/stored-collections.ts'
+import { objectTextCheck, storedCollection } from '../keys/stored-collections.ts'
 import { repeated } from '../keys/write-flags.ts'
 import { REQUEST_BYTES_MAX } from '../../../net/grpc/channel.ts'
 import type { Output } from '../output/output.ts'
 import { ProgressLine, renderProgress } from '../output/progress.ts'
-import { printWarning } from '../output/warnings.ts'
 import type { CliSession } from '../common/session.ts'
 import { formatSeconds, parseCount } from '../../../syntax/units.ts'
 import { Checkpointer, resolveEarlierWrites, targetOf } from '../../../load/checkpointer.ts'
@@ -58,23 +57,29 @@ export function addLoadCommand(program: KvctlCommand): void {
     .option(
       '--key-column <name>',
       'column or JSON field that contains the key (default: key)',
-      lastColumn('--key-column'),
+      oneColumn('--key-column'),
     )
     .option(
       '--value-column <name>',
-      'column or JSON field that contains the value; unknown ones then cause no warning',
-      lastColumn('--value-column'),
+      'column or JSON field that contains the value; other fields are then ignored',
+      oneColumn('--value-column'),
     )
     .option('--whole-row', 'store each row with all its fields as a JSON document')
     .option(
       '--ignore-column <name>',
-      'column or JSON field to ignore, such as ttl (repeatable)',
+      'column or JSON field to ignore, or the number of an unnamed column (repeatable)',
       repeated,
     )
+    .option(
+      '--text-column <name>',
+      'CSV column of a whole row whose cells stay text (repeatable)',
+      repeated,
+    )
+    .option('--accept <reading>', 'read ambiguous input as listed below (repeatable)', accepted)
     .addOption(
       new Option(
         '--quotes <mode>',
-        'whether quotation marks enclose cells or are text (default: csv, unless that joins TSV rows)',
+        'whether quotation marks enclose cells or are text (default: csv, or detected in TSV)',
       ).choices(QUOTE_MODES),
     )
     .option(
@@ -97,6 +102,7 @@ export function addLoadCommand(program: KvctlCommand): void {
     )
     .option('--missing <word>', 'CSV cell that stands for no value (repeatable)', repeated)
     .option('--no-header', 'the CSV input has no header and two columns: key and value')
+    .option('--text', 'CSV values are text, even \\N and JSON objects in a collection')
     .option('--int', 'parse CSV values as 64-bit integers (default: text)')
     .option('--bytes', 'parse CSV values as base64-encoded bytes')
     .option('--json', 'parse CSV values as JSON; with --whole-row, only the cells that are JSON')
@@ -114,7 +120,7 @@ export function addLoadCommand(program: KvctlCommand): void {
     .option('--restart', 'start at the first line instead of resuming an interrupted load')
     .epilog(
       `
-The input is JSON Lines, a JSON array, CSV or TSV, in UTF-8 or UTF-16. A row has these fields:
+The input is JSON Lines, a JSON array, CSV or TSV, in UTF-8. A row has these fields:
   key        text, or in JSON also a number or {"bytes":"<base64>"}
   value      in JSON a string, an integer, {"bytes":"<base64>"} or a list of those;
              any other JSON, and {"json":…}, is a document
@@ -122,7 +128,7 @@ The input is JSON Lines, a JSON array, CSV or TSV, in UTF-8 or UTF-16. A row has
   expiry     optional: 2030-01-31T12:00:00Z, or Unix seconds, milliseconds or microseconds;
              an expired row is counted but not stored
   keyspace   optional
-Other fields are ignored, with a warning. A later row for a key replaces an earlier one.
+A later row for a key replaces an earlier one.
 The input may also be one JSON object that maps keys to values, or the output of
 "consul kv export" or "etcdctl get -w json".
 Titles above the CSV header and empty lines are skipped. A row has at most 32 MiB.
@@ -131,6 +137,12 @@ To resume an interrupted load of a file, run the same command again.
 With --collection, the key is the collection's prefix and the field _id, id or key, or --key-column.
 CSV cells are converted by the types of the indexed fields, and the ids, dates and numbers of
 mongoexport become plain JSON.
+
+Ambiguous input, or a field that would be lost, stops the load with exit code 2. The message names
+the option that decides. --accept takes these names:
+${Object.entries(READINGS)
+  .map(([name, effect]) => `  ${name.padEnd(14)}${effect}`)
+  .join('\n')}
 
 Examples:
   kvctl load offers.csv --collection offers
@@ -145,16 +157,19 @@ Examples:
     })
 }
 
-/** A script may override its default with a second flag, but a user may expect a compound key. */
-function lastColumn(flag: string): (name: string, earlier: string | undefined) => string {
+/** A user may expect several columns to form a compound key. */
+function oneColumn(flag: string): (name: string, earlier: string | undefined) => string {
   return (name, earlier = name) => {
-    if (name !== earlier) {
-      printWarning(
-        `${flag} takes one column, so ${quoted(name)} replaces ${quoted(earlier)}; to use several, join them in a new column first`,
-      )
-    }
-    return name
+    if (name === earlier) return name
+    throw usageError(
+      `${flag} takes one column; to use ${quoted(earlier)} and ${quoted(name)}, join them in a new column first`,
+    )
   }
+}
+
+function accepted(name: string, earlier: readonly Reading[] = []): Reading[] {
+  if (Object.hasOwn(READINGS, name)) return [...earlier, name as Reading]
+  throw usageError(`--accept takes ${Object.keys(READINGS).join(', ')}, not ${quoted(name)}`)
 }
 
 async function load(
@@ -174,10 +189,9 @@ async function load(
     collection === undefined
       ? undefined
       : new TargetCollection(await storedCollection(session, collection), warn)
-  // A named pipe has no size.
-  const isComplete = (size ?? 0) > 0
-  const options = { ...flags, file, isComplete, warn, ...(target && { target, wholeRow: true }) }
-  const { unit, records } = await openInput(stream.setEncoding('latin1'), options)
+  const isPipe = !(file === undefined ? fstatSync(0) : statSync(file)).isFile()
+  const options = { ...flags, file, isPipe, warn, ...(target && { target, wholeRow: true }) }
+  const { unit, records, isUntyped } = await openInput(stream, options)
   const kv = flags.dryRun === true ? undefined : await session.kv()
   const idOf = (name: string) => kv?.dispatcher.routes.keyspaceIdOf(name)
   const checkpoint =
@@ -192,17 +206,16 @@ async function load(
     })
   }
   const skip = firstLine(earlier?.line ?? 0, unit, flags, output)
-  let needsOption = false
+  const checkText = objectTextCheck(session)
   const loader = new Loader(kv ?? dryRunTarget(output), skip, {
     inFlight,
     errorsMax,
     now: () => kv?.dispatcher.clusterClock.now() ?? systemClock.wallMicros(),
     valueBytesMax: async () => (kv && (await valueLimitOf(session))) ?? REQUEST_BYTES_MAX,
+    check:
+      kv && isUntyped === true ? (row) => checkText(row.key, row.value, row.keyspace) : undefined,
     onPut: (keyspace) => checkpoint?.writesTo(keyspace ?? kv!.core.defaults.keyspace),
-    onBadLine: (line, error, number) => {
-      needsOption ||= error instanceof OptionNeeded
-      print(describeBadRow(unit, line, number, error))
-    },
+    onBadLine: (line, error, number) => print(describeBadRow(unit, line, number, error)),
   })
   const progress = new ProgressLine(process.stderr, (elapsedMs) => {
     const { stored: rows, bytes } = loader.counts
@@ -211,19 +224,19 @@ async function load(
   })
   print = (text) => progress.printAbove(text)
   const checkpointer = new Checkpointer(loader, checkpoint, session.timeoutMs, print)
-  const position = (error: unknown): string => {
-    if (kv === undefined) return 'dry run: nothing was stored'
-    // Another option may also change the rows that are stored.
-    const mustStartOver = needsOption || exitCodeOf(error) === EXIT_USAGE
-    return resumeAdvice(checkpointer, loader, unit, mustStartOver)
-  }
   checkpointer.hadBadLines = skip > 0 && skip === earlier?.line && earlier.hadBadLines === true
   try {
     await runLoader(loader, checkpointer, stream, records)
     if (skip === 0 && loader.counts.stored > 0) target?.warnOfUnseenFields()
   } catch (error) {
-    checkpointer.ended()
-    throw loadFailure(error, { after: `\n${position(error)}` })
+    // Another option may also change the rows that are stored.
+    const mustStartOver = exitCodeOf(error) === EXIT_USAGE
+    checkpointer.ended(mustStartOver)
+    const position =
+      kv === undefined
+        ? 'dry run: nothing was stored'
+        : resumeAdvice(checkpointer, loader, unit, mustStartOver)
+    throw loadFailure(error, { after: `\n${position}` })
   } finally {
     progress.end()
   }

@@ -4,7 +4,7 @@
 import { createInterface } from 'node:readline/promises'
 import { buffer } from 'node:stream/consumers'
 import { Writable } from 'node:stream'
-import { decodeText, REPLACEMENT } from '../../../base/text-encoding.ts'
+import { decodeText } from '../../../base/text-encoding.ts'
 import { usageError } from '../../../base/exit.ts'
 
 /** Prompts twice without echo on a terminal; otherwise reads the first line of standard input. */
@@ -39,9 +39,7 @@ export async function readChangedPassword(
 }
 
 async function inputLines(): Promise<string[]> {
-  const text = decodeText(await buffer(process.stdin))
-  if (!text.includes(REPLACEMENT)) return text.split(/\r\n?|\n/)
-  throw usageError('standard input is neither UTF-8 nor UTF-16 text: nothing was changed')
+  return decodeText(await buffer(process.stdin), 'standard input').split(/\r\n?|\n/)
 }
 
 function nonEmpty(password: string): string {

@@ -1,0 +1,32 @@
+/** The readings that a load takes only if `--accept` names them, since they may be unintended. */
+import { OptionNeeded } from './record.ts'
+import { CENTURY_PIVOT } from './spellings.ts'
+
+/** What each name does. */
+export const READINGS = {
+  expiry: 'applies the field "expiry" to each key, and skips the rows that have expired',
+  ttl: 'applies the field "ttl" to each key',
+  keyspace: 'stores each row in the keyspace that its field "keyspace" names',
+  totals: 'stores rows that look like totals or footers',
+  'json-types': 'reads every cell that is valid JSON as JSON',
+  rounding: 'rounds long numbers to the nearest double',
+  'short-years': `reads a year of two digits as one from ${1900 + CENTURY_PIVOT} to ${1999 + CENTURY_PIVOT}`,
+  'prefixed-ids': "puts the collection's prefix before ids that already have it",
+  partial: 'loads an incomplete export of etcd',
+  leases: 'stores the keys that have a lease in etcd without an expiry',
+}
+
+export type Reading = keyof typeof READINGS
+
+export interface AcceptOptions {
+  readonly accept?: readonly Reading[] | undefined
+}
+
+/**
+ * Stops the load unless the reading is accepted.
+ * @param problem says what is ambiguous, and any other way to resolve it
+ */
+export function checkAccepted(name: Reading, { accept }: AcceptOptions, problem: string): void {
+  if (accept?.includes(name) !== true)
+    throw new OptionNeeded(`${problem}; --accept ${name} ${READINGS[name]}`)
+}
