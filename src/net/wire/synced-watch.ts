@@ -63,6 +63,8 @@ export interface WatchCalls<Row, Changes> {
   scan(request: wire.ScanRequest.$Properties): Promise<ScannedPage<Row>>
   /** @param from where to start if `token` is empty */
   poll(token: Uint8Array, from: number): Promise<Changes>
+  /** Is told of each row, and returns the token of the changes after it. */
+  withRow?(token: Uint8Array, row: Row): Uint8Array
   /** Cluster time, in microseconds. */
   now(): number
 }
@@ -74,6 +76,8 @@ export type SyncBatch<Row, Changes> =
   | ({ readonly kind: 'changes' } & Changes)
 
 export class SyncedWatch<Row extends Version, Changes extends Polled<Row>> {
+  /** Where the watch has resumed. */
+  readonly start: SyncPosition
   private readonly calls: WatchCalls<Row, Changes>
   private readonly range: wire.ScanRequest.$Properties
   private readonly scope: SyncScope
@@ -101,6 +105,7 @@ export class SyncedWatch<Row extends Version, Changes extends Polled<Row>> {
       this.position = { ...START, changes: token }
       this.isSynced = token.length > 0
     }
+    this.start = this.position
     this.takenAt = this.position.at
   }
 
@@ -148,7 +153,11 @@ export class SyncedWatch<Row extends Version, Changes extends Polled<Row>> {
     }
     this.advance({ retentionMs: page.retentionMs })
     const rows = page.rows.map((row) => {
-      this.advance({ after: new Uint8Array(row.keyBytes) })
+      const { changes } = this.position
+      this.advance({
+        after: new Uint8Array(row.keyBytes),
+        changes: this.calls.withRow?.(changes, row) ?? changes,
+      })
       return { row, token: this.token }
     })
     this.cursor = page.cursor
@@ -219,7 +228,7 @@ export function pageFailed(error: unknown): never {
   throw hasCode(error, 'CLOCK_AHEAD') ? new RingKvError('NO_QUORUM', error.message) : error
 }
 
-function rangeOf(request: wire.WatchRequest.$Properties): wire.ScanRequest.$Properties {
+export function rangeOf(request: wire.WatchRequest.$Properties): wire.ScanRequest.$Properties {
   const key = bytesOf(request.key)
   const common = { keyspace: request.keyspace ?? '', keyOrder: true }
   if (key.length > 0) {

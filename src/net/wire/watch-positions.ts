@@ -1,5 +1,6 @@
 /** Compares and merges the positions of watches. */
 import { partitionPoint } from '../../base/binary-search.ts'
+import { timestamp } from '../../base/ids.ts'
 import type { ResolvedRange } from './watch-token-mark.ts'
 
 /** The range that contains `token`. `ranges` must be sorted and cover it. */
@@ -41,4 +42,8 @@ export function laterOf(
     if (right.end === end) j++
   }
   return ranges
+}
+
+export function upTo(range: ResolvedRange, limit: number): ResolvedRange {
+  return range.resolved <= limit ? range : { ...range, resolved: timestamp(limit) }
 }

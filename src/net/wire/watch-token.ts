@@ -12,6 +12,7 @@ import {
   type ResolvedRange,
   type TokenMark,
 } from './watch-token-mark.ts'
+import { upTo } from './watch-positions.ts'
 
 /** In this range, the changes at exactly `timestamp` have been delivered up to `key`. */
 export interface KeyPosition {
@@ -66,7 +67,15 @@ function withSpaceForMark(ranges: readonly ResolvedRange[]): readonly ResolvedRa
   return parts
 }
 
-/** Only the SDK adds and applies key positions. A node ignores them. */
+/** Moves the ranges of a node's token back to `limit`, if they are beyond it. */
+export function tokenUpTo(token: Uint8Array, limit: number): Uint8Array {
+  const { keyspace, ranges } = readToken(token)
+  if (ranges.every(({ resolved }) => resolved <= limit)) return token
+  const earlier = ranges.map((range) => upTo(range, limit))
+  return new Uint8Array(encodeResumeToken(keyspace!, earlier))
+}
+
+/** A gateway ignores key positions: resumable-watch.ts adds and applies them. */
 export function withKeyPositions(token: Uint8Array, positions: readonly KeyPosition[]): Uint8Array {
   if (positions.length === 0) return new Uint8Array(token)
   const writer = new ByteWriter(64).u8(TOKEN_VERSION_KEYS).varint(positions.length)

@@ -4,6 +4,7 @@ import type { MutantGroup } from '../mutant.ts'
 const WATCH = 'test/server/gateway/watch/watch.test.ts'
 const CHANGES = 'test/cluster/changes/changes.test.ts'
 const DUPLICATES = 'test/server/gateway/watch/watch-duplicates.test.ts'
+const EXPIRING = 'test/net/wire/expiring-watch.test.ts'
 const MANY = 'test/server/gateway/watch/watch-many.test.ts'
 const SYNCED = 'test/net/wire/synced-watch.test.ts'
 const WATCHER = 'test/server/store/replica/watch/shard-watcher.test.ts'
@@ -70,7 +71,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'event-token-passes-next-change',
       rule: 'the token of an event stays below the changes that follow it',
-      where: 'src/client/api/reads/watch-resume.ts',
+      where: 'src/net/wire/resumable-watch.ts',
       find: '.at(-1)! - 1',
       put: '.at(-1)!',
       caughtBy: { tests: ['test/client/api/reads/watch-resume.test.ts'] },
@@ -78,10 +79,42 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'event-token-passes-dropped-backlog',
       rule: 'a watch fetches again what it has read ahead and dropped',
-      where: 'src/client/api/reads/watch-resume.ts',
+      where: 'src/net/wire/resumable-watch.ts',
       find: 'upTo(range, keptUpTo)',
       put: 'range',
       caughtBy: { tests: ['test/client/api/reads/watch-resume.test.ts'] },
+    },
+    {
+      name: 'expiry-before-it-is-resolved',
+      rule: 'an expiry is reported only after the changes that may have renewed the value',
+      where: 'src/net/wire/expiring-watch.ts',
+      find: ' && timestamp < (next?.timestamp ?? Infinity)',
+      put: '',
+      caughtBy: { tests: [EXPIRING] },
+    },
+    {
+      name: 'token-passes-pending-expiry',
+      rule: 'the ranges of a token stay below its first pending expiry',
+      where: 'src/net/wire/expiring-watch.ts',
+      find: 'tokenUpTo(token, timestamp - 1)',
+      put: 'token',
+      caughtBy: { tests: ['test/cluster/changes/watch-expiry.test.ts', EXPIRING] },
+    },
+    {
+      name: 'resumed-watch-forgets-expiries',
+      rule: 'a watch that resumes finds the expiries of the values that it delivered before',
+      where: 'src/net/wire/watch-events.ts',
+      find: 'new PendingExpiries(hold, horizon)',
+      put: 'new PendingExpiries(hold, undefined)',
+      caughtBy: { tests: [EXPIRING] },
+    },
+    {
+      name: 'watch-starts-at-its-response',
+      rule: 'a watch from now delivers a write that has overtaken its first request',
+      where: 'src/net/wire/resumable-watch.ts',
+      find: 'tokenUpTo(batch.token, startsBy)',
+      put: 'batch.token',
+      caughtBy: { tests: ['test/cluster/changes/watch-expiry.test.ts'] },
     },
     {
       name: 'resolved-above-an-open-prepare',

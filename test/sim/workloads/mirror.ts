@@ -2,7 +2,7 @@
  * Part of the watch workload: watches that start with the current rows. Each stops at random events
  * and resumes from its token as another client, also among the rows. It must get the rows of one
  * snapshot once each, one `synced` event, and then every later write. While it runs, it must get no
- * version twice.
+ * version twice. It must be told of each expiry before that is resolved, and of no other.
  */
 import assert from 'node:assert/strict'
 import type { SeededRandom } from '../../../src/base/random.ts'
@@ -32,9 +32,12 @@ class Mirror {
   private syncedAt = 0
   private readonly rows = new Map<string, number>()
   private readonly changes = new Set<string>()
+  /** Of the values that the mirror has. */
+  private readonly expiries = new Map<string, number>()
 
   record(event: SyncedWatchEvent): void {
     this.token = event.token
+    this.checkExpiries(event)
     if (event.type === 'progress') this.resolved = Math.max(this.resolved, event.resolved)
     else if (event.type === 'synced') {
       assert.equal(this.syncedAt, 0, 'a mirror was synced twice')
@@ -51,6 +54,20 @@ class Mirror {
         assert(timestamp > this.syncedAt, `${key} at ${timestamp} came after its snapshot`)
         this.changes.add(`${key} at ${timestamp}`)
       }
+    }
+  }
+
+  private checkExpiries(event: SyncedWatchEvent): void {
+    const { expiries } = this
+    if (event.type === 'progress') {
+      for (const [key, expiry] of expiries)
+        assert(expiry === 0 || expiry > event.resolved, `a mirror kept ${key} beyond ${expiry}`)
+    } else if (event.type === 'put') expiries.set(event.key, event.expiry)
+    else if (event.type === 'delete') {
+      const { key, timestamp, expired } = event
+      const isRight = !expired || !expiries.has(key) || expiries.get(key) === timestamp
+      assert(isRight, `a mirror lost ${key} at ${timestamp}`)
+      expiries.delete(key)
     }
   }
 

@@ -28,6 +28,8 @@ const PAUSE_MS = 120
 const POLL_MS = 500
 /** Mean duration of a shortage of buffer memory, and of the time between two, in milliseconds. */
 const SHORTAGE_MS = 3_000
+/** Mean time to live of the values that have one, in milliseconds. */
+const TTL_MS = 2_000
 const BURST_CHANCE = 0.15
 const BURST_WRITES = 4
 
@@ -214,8 +216,9 @@ export class Watch implements Workload {
       )
       if (ended.type === 'ok') this.record([key], ended.response.timestamp, undefined)
     } else if (draw < 0.6) {
+      const ttl = draw < 0.4 && { ttlMs: 1 + Math.floor(exponential(random, TTL_MS)) }
       const ended = await worker.ask(`put ${key} ${value}`, timeoutMs, () =>
-        worker.client.put(key, value, { timeoutMs }),
+        worker.client.put(key, value, { timeoutMs, ...ttl }),
       )
       if (ended.type === 'ok') this.record([key], ended.response.timestamp, value)
     } else {

@@ -38,7 +38,10 @@ export function addWatchCommand(program: KvctlCommand): void {
     .option('--collection <name>', 'watch all keys of this collection')
     .addOption(partitionFlag())
     .option('--partition-of <key>', 'watch only the partition of this key')
-    .option('--initial', 'first print the current rows, and then a line that says "synced"')
+    .option(
+      '--initial',
+      'first print the current rows and a line that says "synced"; also print expiries',
+    )
     .option(
       '--from <token|timestamp>',
       'start after this point instead of now: a token from -o json, or a time (-5m, a date, a timestamp)',
@@ -60,7 +63,7 @@ resume token: --from TOKEN continues after that line on any node without a gap, 
 recent events.
 
 If the history is no longer retained, the watch fails with SNAPSHOT_TOO_OLD; start a new one with
---initial for the current rows. Expiry produces no event; the put event includes the expiry time.
+--initial for the current rows. With --initial, the expiry of a value is printed as a delete.
 
 Examples:
   kvctl watch greeting
@@ -153,7 +156,9 @@ function changeLine(output: Output, event: WatchChange): string {
   const what = output.paint(type === 'put' ? 'green' : 'red', type.padEnd(6))
   const parts = [output.paint('dim', formatTimestamp(timestamp)), what, nameOfKey(keyBytes)]
   if (value !== undefined) parts.push(displayValue(value))
-  if (event.expiry !== 0) parts.push(output.paint('dim', `until ${formatTimestamp(event.expiry)}`))
+  if (event.expired) parts.push(output.paint('dim', 'expired'))
+  else if (event.expiry !== 0)
+    parts.push(output.paint('dim', `until ${formatTimestamp(event.expiry)}`))
   if (author !== '') parts.push(output.paint('dim', `by ${printable(author)}`))
   return parts.join('  ')
 }
@@ -169,6 +174,7 @@ function eventData(event: SyncedWatchEvent): object {
     timestamp,
     author,
     ...(expiry === 0 ? {} : { expiry }),
+    ...(event.expired && { expired: true }),
     token,
   }
 }

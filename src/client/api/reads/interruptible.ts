@@ -17,7 +17,7 @@ export class Interruption {
   private isAborted = false
   private unsubscribe: (() => void) | undefined
 
-  /** Call when the generator starts, so that one that never runs leaves no listener. */
+  /** Call when the work starts, so that a generator that never runs leaves no listener. */
   follow(signal: AbortSignal | undefined): void {
     if (signal === undefined) return
     const abort = (): void => this.abort(signal.reason)

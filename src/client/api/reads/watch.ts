@@ -2,9 +2,9 @@
  * Watches, implemented as long polls. Each request carries a resume token, so if the connection
  * breaks or the node fails, the client can continue on another node.
  *
- * A watch without `from` starts at its first response. In case that response is lost, or no node is
- * reachable, the client records the time of its first attempt. Retries start from that time, not
- * from their own "now".
+ * A watch without `from` sends its first request at the call. A write can overtake that request, so
+ * the start that the response reports is moved back to the time of the call. If the response is
+ * lost, or no node is reachable, retries start from that time less the maximum clock skew.
  */
 import { inspect, types } from 'node:util'
 import { backoffMs } from '../../../base/backoff.ts'
@@ -13,12 +13,15 @@ import { keyBytes } from '../../../base/ids.ts'
 import { inTime } from '../../../base/sleep.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { isSyncToken } from '../../../net/wire/sync-token.ts'
+import { pageFailed, scannedPageOf } from '../../../net/wire/synced-watch.ts'
+import type { ExpiringChange } from '../../../net/wire/expiring-watch.ts'
 import {
-  pageFailed,
-  scannedPageOf,
-  SyncedWatch,
-  type SyncBatch,
-} from '../../../net/wire/synced-watch.ts'
+  bytesOfRow,
+  changeEvents,
+  syncedEvents,
+  type WatchEvents,
+  type WatchHost,
+} from '../../../net/wire/watch-events.ts'
 import { CANCEL_TOKEN } from '../../../net/wire/watch-cancel.ts'
 import { onAbort } from '../abort.ts'
 import { withCallerStack } from '../caller-stack.ts'
@@ -29,7 +32,6 @@ import { interruptible, type Interruption } from './interruptible.ts'
 import { checkTimestamp, flagOf } from '../options/options.ts'
 import { boundBytes, checkOrder } from './scan-request.ts'
 import { checkPartition } from './partition-bounds.ts'
-import { ResumableWatch, type SizedChange } from './watch-resume.ts'
 
 /**
  * Options of `watch`. Set at most one of `key`, `prefix`, and `start` with `end`. Without any of
@@ -54,7 +56,7 @@ export interface WatchOptions {
   /**
    * Where to start: the resume `token` of an event, or a timestamp in microseconds, such as that of
    * a write, after which changes are delivered. A number that is evidently in seconds or
-   * milliseconds is rejected. Default: now.
+   * milliseconds is rejected. Default: the time of the call.
    */
   readonly from?: Uint8Array | number
   /**
@@ -74,18 +76,21 @@ export interface WatchOptions {
 /** Options of a `watch` that starts with the current rows. */
 export interface SyncedWatchOptions extends WatchOptions {
   /**
-   * First deliver the current rows as `put` events, in key order, and then a `synced` event. `from`
-   * can only be the token of an event of such a watch. Needs cluster version 9. Default: false.
+   * First deliver the current rows as `put` events, in key order, and then a `synced` event. The
+   * expiry of a value is then delivered as a `delete` event. `from` can only be the token of an
+   * event of such a watch. Default: false.
    */
   readonly initial: boolean
 }
 
-/** A new version of a key. Expiry produces no event: each version carries its `expiry`. */
+/** A new version of a key or, in a watch with `initial`, the expiry of its value. */
 export interface WatchChange<V = KeyedEntry['value']> extends Omit<KeyedEntry, 'value'> {
   /** Whether the key was written or deleted. */
   readonly type: 'put' | 'delete'
   /** The new value; `undefined` if the key was deleted. */
   readonly value: V | undefined
+  /** Set on a `delete` event that reports an expiry, at `timestamp`. Its `context` is empty. */
+  readonly expired?: true
   /**
    * A resume token, which may be persisted. A watch started `from` it misses nothing after this
    * event; recent events may be delivered again.
@@ -136,17 +141,10 @@ export interface WatchSynced {
 /** An event of `watch` with `initial`, distinguished by `type`. */
 export type SyncedWatchEvent<V = KeyedEntry['value']> = WatchEvent<V> | WatchSynced
 
-type Change = SizedChange & { readonly event: Omit<WatchChange, 'token'> }
+type Change = ExpiringChange & { readonly event: Omit<WatchChange, 'token'> }
 type Options = WatchOptions & Partial<SyncedWatchOptions>
 
-/** Where a watch gets its events. */
-interface Source {
-  tokenAfter(change: Change): Uint8Array
-  next(): Promise<SyncBatch<Change, PollResult>>
-}
-
 interface PollResult {
-  readonly kind: 'changes'
   readonly changes: readonly Change[]
   readonly token: Uint8Array
   readonly resolved: number
@@ -174,8 +172,6 @@ const RETRY_MAX_MS = 1_000
  * more. It covers the default settings, because nodes before 0.8.0 report nothing.
  */
 const SKEW_MICROS_MIN = 2_000_000
-/** Estimated memory of a decoded change besides its contents, in bytes. */
-const CHANGE_BYTES = 512
 const NO_BYTES = new Uint8Array(0)
 
 /** See `RingKvClient.watch`. */
@@ -183,26 +179,53 @@ export function watch(
   core: ClientCore,
   options: Options,
 ): AsyncGenerator<SyncedWatchEvent, void, undefined> {
-  return interruptible((interruption) => eventsOf(core, options, interruption))
+  return interruptible((interruption) => {
+    const open = (): Promise<Opened> => openWatch(core, options, interruption)
+    if (options.from !== undefined) return eventsOf(core, options, interruption, open)
+    const opened = open()
+    // The iteration reports the error, if there is an iteration.
+    opened.catch(() => undefined)
+    return eventsOf(core, options, interruption, () => opened)
+  })
+}
+
+interface Opened {
+  readonly source: WatchEvents<Change, PollResult>
+  readonly first: Awaited<ReturnType<Opened['source']['next']>>
+}
+
+/** Sends the first request before it returns. */
+async function openWatch(
+  core: ClientCore,
+  options: Options,
+  interruption: Interruption,
+): Promise<Opened> {
+  const request = watchRequest(core, options)
+  const isInitial = flagOf('initial', options.initial)
+  if (isInitial && request.from !== 0) {
+    throw invalid('with initial, a watch starts now: from can only be the token of an event')
+  }
+  const host = hostOf(core, request, interruption)
+  const calledAt = Math.max(host.now(), core.dispatcher.newestWriteTimestamp)
+  const startsBy = options.from === undefined && host.now() > 0 ? calledAt : undefined
+  const source = isInitial ? syncedEvents(request, host) : changeEvents(request, host, startsBy)
+  interruption.follow(options.signal)
+  return { source, first: await source.next() }
 }
 
 async function* eventsOf(
   core: ClientCore,
   options: Options,
   interruption: Interruption,
+  open: () => Promise<Opened>,
 ): AsyncGenerator<SyncedWatchEvent, void, undefined> {
-  const request = watchRequest(core, options)
-  const source: Source = flagOf('initial', options.initial)
-    ? syncedSource(core, request, interruption)
-    : changesSource(core, request, interruption)
   try {
-    interruption.follow(options.signal)
+    const { source, first } = await open()
     const { dispatcher } = core
     let progressDueMs = -Infinity
     /** The latest progress, if it came too soon after the last progress event. */
     let deferred: WatchEvent | undefined
-    for (;;) {
-      const response = source.next()
+    for (let response = Promise.resolve(first); ; response = source.next()) {
       // The next response may take a whole long poll, so deferred progress does not wait for it.
       if (deferred !== undefined && !(await settlesBy(core, response, progressDueMs))) {
         interruption.check()
@@ -245,28 +268,29 @@ async function* eventsOf(
   }
 }
 
-function changesSource(
+function hostOf(
   core: ClientCore,
   request: Request,
   interruption: Interruption,
-): ResumableWatch<PollResult> {
-  const poll = new Poll(core, request, interruption)
-  return new ResumableWatch(core.dispatcher, request.keyspace!, request.token, (token) =>
-    poll.next(token),
-  )
-}
-
-function syncedSource(core: ClientCore, request: Request, interruption: Interruption): Source {
-  if (request.from !== 0) {
-    throw invalid('with initial, a watch starts now: from can only be the token of an event')
-  }
+): WatchHost<Change, PollResult> {
   const { dispatcher } = core
-  let changes: ResumableWatch<PollResult> | undefined
-  const synced = new SyncedWatch<Change, PollResult>(request, {
+  const name = request.keyspace!
+  return {
     clusterId: dispatcher.clusterId ?? '',
+    scheduler: dispatcher.scheduler,
+    nowMs: () => dispatcher.nowMs(),
     now: () => dispatcher.clusterClock.now(),
-    poll: (token, from) =>
-      (changes ??= changesSource(core, { ...request, token, from }, interruption)).next(),
+    ruleOf: (id) =>
+      id === dispatcher.routes.keyspaceIdOf(name) ? dispatcher.routes.ruleOf(name) : undefined,
+    newHolder: () => () => true,
+    expired: (key, timestamp) => {
+      const change = changeOf({ key, timestamp, expiry: timestamp })
+      return { ...change, event: { ...change.event, expired: true } }
+    },
+    pollFrom: (from) => {
+      const poll = new Poll(core, { ...request, from }, interruption)
+      return (token, progressIntervalMs) => poll.next(token, progressIntervalMs)
+    },
     scan: (page) => {
       const floor = Math.max(page.floor ?? 0, dispatcher.newestWriteTimestamp)
       const scan = { ...page, floor }
@@ -284,10 +308,6 @@ function syncedSource(core: ClientCore, request: Request, interruption: Interrup
           .catch(pageFailed),
       )
     },
-  })
-  return {
-    next: () => synced.next(),
-    tokenAfter: (change) => synced.tokenWithin(changes!.tokenAfter(change)),
   }
 }
 
@@ -334,7 +354,7 @@ async function settlesBy(
 class Poll {
   private token: Uint8Array = NO_BYTES
   private readonly core: ClientCore
-  private readonly request: Request
+  private request: Request
   private readonly interruption: Interruption
   /** Start timestamp for a retry, or for a first attempt that must wait for a connection. */
   private readonly retryFrom: number
@@ -358,8 +378,9 @@ class Poll {
   }
 
   /** Retries until a node responds, or until an error is permanent. */
-  next(token: Uint8Array): Promise<PollResult> {
+  next(token: Uint8Array, progressIntervalMs: number): Promise<PollResult> {
     this.token = token
+    this.request = { ...this.request, progressIntervalMs }
     const { core } = this
     return retrying(
       core,
@@ -511,7 +532,6 @@ function decodePollResult({
   watch?: wire.WatchResponse.$Properties | null
 }): PollResult {
   return {
-    kind: 'changes',
     changes: (response?.events ?? []).map(changeOf),
     token: new Uint8Array(response?.token ?? []),
     resolved: response?.resolved ?? 0,
@@ -533,16 +553,10 @@ function changeOf(row: WireRow): Change {
   return {
     keyBytes: key,
     timestamp,
-    bytes: CHANGE_BYTES + bytesIn(row),
+    expiry: entry.expiry,
+    bytes: bytesOfRow(row),
     event: deleted ? { ...entry, type: 'delete', value: undefined } : { ...entry, type: 'put' },
   }
-}
-
-/** Estimates the size of a decoded message. */
-function bytesIn(part: unknown): number {
-  if (typeof part === 'string' || types.isUint8Array(part)) return part.length
-  if (typeof part !== 'object' || part === null) return 8
-  return Object.values(part).reduce<number>((sum, each) => sum + bytesIn(each), 0)
 }
 
 /** Whether the same request may succeed later, or on another node. */

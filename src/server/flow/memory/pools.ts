@@ -65,6 +65,8 @@ export function createPools(
     feeds: new Pool(...size(1 / 32, 1 / 4)),
     /** Responses to watches, until the client acknowledges them. */
     deliveries: new WaitingPool(waits('deliveries'), ...size(1 / 32, 1 / 2)),
+    /** The backlogs that watches over HTTP have read ahead, and their pending expiries. */
+    streams: new Pool(...size(0, 1 / 2)),
     /** Pages that a gateway reads for backups. Clients neither share nor lower this pool. */
     exports: new WaitingPool(waits('exports'), 2 * EXPORT_PAGE_BYTES_MAX),
   } satisfies Record<string, BasePool>

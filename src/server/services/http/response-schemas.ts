@@ -20,6 +20,7 @@ export const row = z
     value: value.optional(),
     timestamp,
     expiry: timestamp.optional(),
+    expired: z.literal(true).describe('Only in a watch: the deletion is an expiry.').optional(),
     author: z.string().optional(),
     context: context.optional(),
     clock: clock.describe('Only in a history: the vector clock, as in a conflict.').optional(),

@@ -5,38 +5,22 @@
 import { z } from 'zod'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import {
-  pageFailed,
-  scannedPageOf,
-  SyncedWatch,
-  type Polled,
-} from '../../../net/wire/synced-watch.ts'
+import { inTime } from '../../../base/sleep.ts'
+import type { SyncBatch } from '../../../net/wire/synced-watch.ts'
+import { changeEvents, syncedEvents, type WatchEvents } from '../../../net/wire/watch-events.ts'
 import { bytesOfBase64 } from '../../../versions/json/notation.ts'
 import { checkEmptyPartition, partitionKeyOf, prefixOf } from './collection-prefix.ts'
-import type { Exchange } from './exchange.ts'
 import { jsonText } from './json-writer.ts'
 import { EVENTS_TYPE } from './media-types.ts'
 import { opaqueText } from './notation.ts'
 import { detailsOf, isTransient, problemOf, problemReply, type Reply } from './replies.ts'
 import { watchQuery } from './request-schemas.ts'
-import { rowOf, type Row } from './results.ts'
 import { KEYSPACE_PATH, type ApiRequest, type Route } from './route.ts'
 import { bytesOfParameter } from './target.ts'
+import { streamHost, type Batch, type Change } from './watch-host.ts'
 
 type WatchQuery = z.infer<typeof watchQuery>
 type WatchRequest = wire.WatchRequest.$Properties
-/** Returns the text of the next events. A timeout of 0 waits for them indefinitely. */
-type NextEvents = (timeoutMs: number) => Promise<string>
-
-interface Change {
-  readonly keyBytes: Uint8Array
-  readonly timestamp: number
-  readonly data: Row
-}
-
-interface Batch extends Polled<Change> {
-  readonly uncovered: number
-}
 
 /** Events are always UTF-8, but without the charset, general HTTP clients assume Latin-1. */
 const HEADERS = { 'content-type': `${EVENTS_TYPE}; charset=utf-8`, 'x-accel-buffering': 'no' }
@@ -49,6 +33,8 @@ const RECONNECT_MS = 1000
  * milliseconds. A later rejection is a `failure` event.
  */
 const RESUME_CHECK_MS = 500
+/** Events are written in pieces of about this many characters, since each has a token. */
+const WRITE_LENGTH = 1 << 16
 
 export const watchRoute: Route<WatchQuery> = {
   method: 'GET',
@@ -82,21 +68,47 @@ function replyTo(error: RingKvError): Reply {
 
 async function watch(request: ApiRequest<WatchQuery>): Promise<Reply | undefined> {
   const { exchange, responder } = request
-  const { scheduler, timeouts } = exchange.options
+  const { scheduler } = exchange.options
   const body = { ...watchRequestOf(request), prefix: await prefixOf(request) }
   const resumedAt = opaqueText(body.token)
   if (resumedAt === undefined) await checkEmptyPartition(request)
-  const next = (request.query.initial === true ? syncedEvents : plainEvents)(exchange, body)
+  const host = streamHost(exchange, body)
+  const events = (request.query.initial === true ? syncedEvents : changeEvents)(body, host)
   request.detach()
-  // The first response of a new watch has no changes, so no change precedes the first id.
-  const first = await next(resumedAt === undefined ? exchange.leftMs : RESUME_CHECK_MS)
-  if (responder.isHead) return { status: 200, headers: HEADERS }
-  const start = resumedAt === undefined ? '' : eventOf('progress', {}, resumedAt)
+  try {
+    // The first response of a new watch has no changes, so no change precedes the first id.
+    const first = events.next()
+    await (resumedAt === undefined ? first : inTime(scheduler, RESUME_CHECK_MS, first))
+    if (responder.isHead) return { status: 200, headers: HEADERS }
+    const start = resumedAt === undefined ? '' : eventOf('progress', {}, resumedAt)
+    await stream(request, `retry: ${RECONNECT_MS}\n${start}`, events, first)
+    return undefined
+  } finally {
+    host.release()
+  }
+}
+
+async function stream(
+  { exchange, responder }: ApiRequest<WatchQuery>,
+  start: string,
+  events: WatchEvents<Change, Batch>,
+  first: Promise<SyncBatch<Change, Batch>>,
+): Promise<void> {
+  const { scheduler, timeouts } = exchange.options
   responder.open(HEADERS)
   const comments = scheduler.every(timeouts.commentMs, () => responder.writeIfIdle(':\n\n'))
   try {
-    await responder.write(`retry: ${RECONNECT_MS}\n${start}${first}`)
-    while (exchange.connected) await responder.write(await next(0))
+    await responder.write(start)
+    for (let next = first; ; next = events.next()) {
+      let piece = ''
+      for (const text of textsOf(await next, events)) {
+        if ((piece += text).length < WRITE_LENGTH) continue
+        await responder.write(piece)
+        piece = ''
+      }
+      await responder.write(piece)
+      if (!exchange.connected) break
+    }
   } catch (error) {
     if (!(error instanceof RingKvError)) throw error
     await responder.write(eventOf('failure', problemOf(error)))
@@ -104,56 +116,6 @@ async function watch(request: ApiRequest<WatchQuery>): Promise<Reply | undefined
     comments.cancel()
   }
   responder.close()
-  return undefined
-}
-
-function plainEvents(exchange: Exchange, body: WatchRequest): NextEvents {
-  return async (timeoutMs) => {
-    const batch = await poll(exchange, body, timeoutMs)
-    body.token = batch.token
-    return eventsOf(batch)
-  }
-}
-
-function syncedEvents(exchange: Exchange, body: WatchRequest): NextEvents {
-  const { clusterId, clockReading, timeouts } = exchange.options
-  let pollTimeoutMs = 0
-  const watch = new SyncedWatch<Change, Batch>(body, {
-    clusterId,
-    now: clockReading,
-    poll: (token, from) => poll(exchange, { ...body, token, from }, pollTimeoutMs),
-    scan: (page) =>
-      exchange
-        .ask('scan', page, ({ scan }) => scannedPageOf(scan!, changeOf), timeouts.requestMs)
-        .catch(pageFailed),
-  })
-  return async (timeoutMs) => {
-    pollTimeoutMs = timeoutMs
-    const batch = await watch.next()
-    if (batch.kind === 'changes') return eventsOf(batch, batch.changes.at(-1))
-    if (batch.kind === 'synced')
-      return eventOf('synced', { timestamp: batch.timestamp }, opaqueText(batch.token))
-    return batch.rows.map(({ row, token }) => eventOf('put', row.data, opaqueText(token))).join('')
-  }
-}
-
-function poll(exchange: Exchange, body: WatchRequest, timeoutMs: number): Promise<Batch> {
-  return exchange.ask(
-    'watch',
-    body,
-    ({ watch: batch }) => ({
-      changes: (batch!.events ?? []).map(changeOf),
-      token: batch!.token!,
-      resolved: batch!.resolved ?? 0,
-      uncovered: batch!.uncoveredCount ?? 0,
-    }),
-    timeoutMs,
-  )
-}
-
-function changeOf(row: wire.Row.$Properties): Change {
-  const data = rowOf(row)
-  return { keyBytes: row.key!, timestamp: data.timestamp, data }
 }
 
 function watchRequestOf(request: ApiRequest<WatchQuery>): WatchRequest {
@@ -192,17 +154,23 @@ function checkInitial({
   if (key && partitionOf) throw invalid('a watch takes a key or a partition, not both')
 }
 
-/**
- * The token resumes after the whole batch, so no change but the last may have it.
- * @param last the change that gets it, besides the `progress` event
- */
-function eventsOf({ changes, token, resolved, uncovered }: Batch, last?: Change): string {
-  const id = opaqueText(token)
-  const events = changes.map((change) =>
-    eventOf(change.data.value ? 'put' : 'delete', change.data, change === last ? id : undefined),
-  )
-  const progress = { resolved: resolved || undefined, uncovered: uncovered || undefined }
-  return events.join('') + eventOf('progress', progress, id)
+function* textsOf(
+  batch: SyncBatch<Change, Batch>,
+  events: WatchEvents<Change, Batch>,
+): Generator<string> {
+  if (batch.kind === 'rows') {
+    for (const { row, token } of batch.rows) yield eventOf('put', row.data, opaqueText(token))
+  } else if (batch.kind === 'synced') {
+    yield eventOf('synced', { timestamp: batch.timestamp }, opaqueText(batch.token))
+  } else {
+    const { changes, token, resolved, uncovered } = batch
+    for (const change of changes) {
+      const id = opaqueText(change === changes.at(-1) ? token : events.tokenAfter(change))
+      yield eventOf(change.data.value ? 'put' : 'delete', change.data, id)
+    }
+    const progress = { resolved: resolved || undefined, uncovered: uncovered || undefined }
+    yield eventOf('progress', progress, opaqueText(token))
+  }
 }
 
 function eventOf(name: string, data: object, id?: string): string {

@@ -88,12 +88,52 @@ describe('a watch over HTTP', () => {
       assertProblem(await api.send(`GET /watch?initial=true&${query}`), 400, 'INVALID_ARGUMENT')
   })
 
+  for (const initial of [false, true]) {
+    it(`advances with the id of each change${initial ? ', with initial' : ''}`, async () => {
+      const query = `prefix=r${initial}&initial=${initial}`
+      const started = await watch(query)
+      let { id } = started.events[0]!
+      const keys = Array.from({ length: 12 }, (_, i) => `r${initial}${10 + i}`)
+      for (const key of keys.slice(0, 5)) await api.ok(`PUT /keys/${key}`, 'v')
+      await api.ok('POST /txn', {
+        then: keys.slice(5).map((key) => ({ op: 'put', key, value: 1 })),
+      })
+      const handled: unknown[] = []
+      while (handled.length < keys.length) {
+        const run = await watch(query, id)
+        await api.until(() => run.changes().length >= 3)
+        sources.pop()!.close()
+        for (const event of run.events.filter(({ type }) => type === 'put').slice(0, 3)) {
+          handled.push(event.key)
+          id = event.id
+        }
+      }
+      assert.deepEqual(handled.sort(), keys)
+    })
+  }
+
+  it('with initial, reports an expiry, also to a stream that has resumed', async () => {
+    await api.ok('PUT /keys/e1?ttlMs=3000', 'v')
+    const live = await watch('prefix=e1&initial=true')
+    await api.until(() => live.changes().length === 2)
+    const { id } = live.events.find(({ type }) => type === 'synced')!
+    const resumed = await watch('prefix=e1&initial=true', id)
+    await api.cluster.time.pass(2_000)
+    const { expiry } = live.events[0] as { expiry?: number }
+    for (const { events } of [live, resumed]) {
+      await api.until(() => events.some(({ type }) => type === 'delete'))
+      const event = events.find(({ type }) => type === 'delete')!
+      const expected = { key: 'e1', timestamp: expiry, expiry, expired: true }
+      assert.deepEqual(event, { type: 'delete', id: event.id, ...expected })
+    }
+  })
+
   it('names its charset, and has no character at which a line reader would cut an event', async () => {
     const raw = await rawWatch(api, 'prefix=u')
     const value = 'Å\u0085\u2028\u2029\v\f\x1c✅'
     await api.ok('PUT /keys/u1', value)
     await api.ok('PUT /keys/u2%E2%80%A8', { [value]: value })
-    await api.until(() => raw.received.match(/event: put\n.*\n\n/g)?.length === 2)
+    await api.until(() => raw.received.match(/event: put\n.*\n.*\n\n/g)?.length === 2)
     assert.match(raw.received, /^content-type: text\/event-stream; charset=utf-8\r$/m)
     const rows = Buffer.from(raw.received, 'latin1')
       .toString()
@@ -106,7 +146,7 @@ describe('a watch over HTTP', () => {
     })
   })
 
-  it('gives an id only to the last event of a batch, and sends comments', async () => {
+  it('sends comments', async () => {
     const chatty = await rigs.another({ timeouts: { ...api.options.timeouts, commentMs: 10 } })
     const raw = await rawWatch(chatty, 'prefix=b')
     await api.ok('POST /txn', {
@@ -116,7 +156,6 @@ describe('a watch over HTTP', () => {
       () => raw.received.split('event: put').length === 4 && raw.received.includes('\n:\n\n'),
     )
     assert.match(raw.received, /^x-accel-buffering: no\r$/m)
-    assert.doesNotMatch(raw.received, /event: put\nid:/)
   })
 
   it('is an empty stream after a transient error, and 410 for a token that is too old', async () => {
@@ -152,12 +191,14 @@ describe('a watch over HTTP', () => {
 
   it('is not polled while its client does not read, and is then closed', async () => {
     let polls = 0
-    const events = [{ key: Buffer.from('a'), value: { string: 'a'.repeat(2 ** 20) } }]
+    const row = { key: Buffer.from('a'), value: { string: 'a'.repeat(2 ** 20) } }
     const flooding = await rigs.another({
       timeouts: { ...api.options.timeouts, slowReaderMs: 100 },
       gateway: {
         request: (from, { id }) =>
-          from.respond(id, { watch: { events: polls++ ? events : [], token: Buffer.of(1) } }),
+          from.respond(id, {
+            watch: { events: polls++ ? [{ ...row, timestamp: polls }] : [], token: Buffer.of(1) },
+          }),
       },
     })
     const raw = await flooding.connect()

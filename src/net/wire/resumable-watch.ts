@@ -9,26 +9,34 @@
  * A shard sends a backlog in key order, and resolves none of it before the end. A resumed watch
  * therefore reads its backlog ahead. If that is too large, it keeps the oldest part, and afterwards
  * streams the rest.
+ *
+ * A shard that searches its history again repeats the changes above its resolved timestamp. They
+ * are dropped, so that a key does not seem to return to an older version.
  */
-import { hasCode } from '../../../base/errors.ts'
-import { keyOfBytes, keyspaceId, timestamp } from '../../../base/ids.ts'
-import { inTime } from '../../../base/sleep.ts'
-import { tokenOf } from '../../../model/token.ts'
-import type { Polled } from '../../../net/wire/synced-watch.ts'
-import { laterOf, rangeAt } from '../../../net/wire/watch-positions.ts'
+import type { Scheduler } from '../../base/clock.ts'
+import { hasCode } from '../../base/errors.ts'
+import { keyOfBytes, keyspaceId, type Key } from '../../base/ids.ts'
+import { inTime } from '../../base/sleep.ts'
+import { tokenOf, type PartitionRule } from '../../model/token.ts'
+import type { HoldMemory } from './pending-expiries.ts'
+import type { Polled } from './synced-watch.ts'
+import { laterOf, rangeAt, upTo } from './watch-positions.ts'
 import {
   encodeResumeToken,
   readToken,
   splitToken,
   TOKEN_RANGES_MAX,
+  tokenUpTo,
   withKeyPositions,
   type KeyPosition,
-} from '../../../net/wire/watch-token.ts'
-import { withoutMark, type ResolvedRange } from '../../../net/wire/watch-token-mark.ts'
-import type { Dispatcher } from '../../dispatch/dispatcher.ts'
+} from './watch-token.ts'
+import { withoutMark, type ResolvedRange } from './watch-token-mark.ts'
 
-/** The most estimated bytes of changes that are read ahead. */
+/** Estimated bytes of changes that are read ahead: at most, and while memory is short. */
 const AHEAD_BYTES_MAX = 16 << 20
+const AHEAD_BYTES_MIN = 1 << 18
+/** The repeats of this many keys are recognized. */
+const UNRESOLVED_KEYS_MAX = 10_000
 /** Reading ahead ends after this many milliseconds without more of the backlog. */
 const AHEAD_IDLE_MS = 2_000
 
@@ -39,6 +47,25 @@ export interface SizedChange {
   readonly bytes: number
 }
 
+export interface WatchRuntime {
+  readonly scheduler: Pick<Scheduler, 'after'>
+  /** Monotonic time. */
+  nowMs(): number
+  /** Cluster time, in microseconds. */
+  now(): number
+  /** Undefined unless the watched keyspace is known, and has this id. */
+  ruleOf(keyspace: number): PartitionRule | undefined
+}
+
+interface Start {
+  /** Empty = none. */
+  readonly token: Uint8Array
+  /** Without a token, the first response is moved back to this timestamp. */
+  readonly startsBy?: number | undefined
+  /** Later changes of the backlog wait briefly until this timestamp is resolved. */
+  readonly awaited?: number | undefined
+}
+
 /** A decoded token of a node. */
 interface Position {
   readonly ranges: readonly ResolvedRange[]
@@ -47,8 +74,9 @@ interface Position {
 }
 
 export class ResumableWatch<Batch extends Polled<SizedChange>> {
-  private readonly dispatcher: Dispatcher
-  private readonly keyspace: string
+  private readonly runtime: WatchRuntime
+  private readonly hold: HoldMemory
+  private readonly start: Start
   private readonly poll: (token: Uint8Array) => Promise<Batch>
   /** The nodes' tokens before and after the current batch. */
   private before: Uint8Array
@@ -59,31 +87,42 @@ export class ResumableWatch<Batch extends Polled<SizedChange>> {
   /** A poll that reading ahead has stopped waiting for. */
   private pending: Promise<Batch> | undefined
   private steps: Iterator<[SizedChange, Uint8Array], void> | undefined
+  /** The newest delivered version of each key, if it was not resolved. */
+  private readonly unresolved = new Map<Key, number>()
+  private resolved = 0
 
   constructor(
-    dispatcher: Dispatcher,
-    keyspace: string,
-    from: Uint8Array,
+    runtime: WatchRuntime,
+    hold: HoldMemory,
+    start: Start,
     poll: (token: Uint8Array) => Promise<Batch>,
   ) {
-    const { token, positions } = splitToken(from)
-    this.dispatcher = dispatcher
-    this.keyspace = keyspace
+    const { token, positions } = splitToken(start.token)
+    this.runtime = runtime
+    this.hold = hold
+    this.start = start
     this.poll = poll
     this.before = this.after = token
     this.keys = positions
-    this.backlogEnd = from.length > 0 ? dispatcher.clusterClock.now() : 0
+    this.backlogEnd = token.length > 0 ? runtime.now() : 0
   }
 
+  /** The changes of a batch are in timestamp order. */
   async next(): Promise<Batch> {
+    this.hold(0)
     this.before = this.after
     let batch = await (this.pending ?? this.fetch(this.before))
     this.pending = undefined
+    const { startsBy } = this.start
+    if (startsBy !== undefined && this.before.length === 0 && this.decode(batch.token)) {
+      const token = tokenUpTo(batch.token, startsBy)
+      batch = { ...batch, token, resolved: Math.min(batch.resolved, startsBy) }
+    }
     if (this.lacksBacklog(batch)) batch = await this.readAhead(batch)
     this.after = batch.token
     const position =
-      batch.changes.length > 1 || this.keys.length > 0 ? this.decode(batch.token) : undefined
-    const changes = position === undefined ? batch.changes : sorted(batch.changes, position)
+      batch.changes.length > 0 || this.keys.length > 0 ? this.decode(batch.token) : undefined
+    const changes = this.withoutRepeats(sorted(batch.changes, position), position, batch.resolved)
     this.steps = position && tokensOf(changes, position, this.keys)
     if (position !== undefined) this.keys = stillNeeded(this.keys, position.ranges)
     return { ...batch, changes, token: withKeyPositions(batch.token, this.keys) }
@@ -113,35 +152,61 @@ export class ResumableWatch<Batch extends Polled<SizedChange>> {
     return { ...batch, changes }
   }
 
-  /** Whether the batch has a part of a range's backlog, of which more may follow. */
-  private lacksBacklog({ changes, token }: Batch): boolean {
+  private withoutRepeats(
+    changes: readonly SizedChange[],
+    position: Position | undefined,
+    resolved: number,
+  ): SizedChange[] {
+    const { unresolved } = this
+    const inBatch = new Map<Key, number>()
+    const fresh = changes.filter((change) => {
+      const { timestamp } = change
+      const key = keyOfBytes(change.keyBytes)
+      if (timestamp <= (inBatch.get(key) ?? unresolved.get(key) ?? -1)) return false
+      inBatch.set(key, timestamp)
+      const mayRepeat = position !== undefined && timestamp > rangeOf(position, change).resolved
+      if (unresolved.has(key) || (mayRepeat && unresolved.size < UNRESOLVED_KEYS_MAX))
+        unresolved.set(key, timestamp)
+      return true
+    })
+    if (resolved > this.resolved)
+      for (const [key, timestamp] of unresolved) if (timestamp <= resolved) unresolved.delete(key)
+    this.resolved = resolved
+    return fresh
+  }
+
+  /** Whether the batch has a part of the backlog, and an earlier part may follow. */
+  private lacksBacklog({ changes, token, resolved }: Batch): boolean {
     const backlog = changes.filter((change) => change.timestamp <= this.backlogEnd)
     const position = backlog.length > 0 ? this.decode(token) : undefined
-    return (
-      position !== undefined &&
-      backlog.some((change) => change.timestamp > rangeOf(position, change).resolved)
-    )
+    const { awaited = 0 } = this.start
+    const isEarly = (change: SizedChange): boolean =>
+      change.timestamp > rangeOf(position!, change).resolved ||
+      (resolved < awaited && change.timestamp >= awaited)
+    return position !== undefined && backlog.some(isEarly)
   }
 
   private async readAhead(first: Batch): Promise<Batch> {
-    const { dispatcher } = this
+    const { runtime } = this
     const { ranges: start } = withoutMark(readToken(this.before).ranges)
     const position = this.decode(first.token)!
     let batch = first
     let keptUpTo = Infinity
-    for (let endMs = dispatcher.nowMs() + AHEAD_IDLE_MS; this.lacksBacklog(batch);) {
+    for (let endMs = runtime.nowMs() + AHEAD_IDLE_MS; this.lacksBacklog(batch);) {
       this.pending = this.fetch(batch.token)
       const more = await inTime(
-        dispatcher.scheduler,
-        Math.max(endMs - dispatcher.nowMs(), 0),
+        runtime.scheduler,
+        Math.max(endMs - runtime.nowMs(), 0),
         this.pending,
       )
       if (more === undefined) break
       this.pending = undefined
       if (more.changes.some((change) => change.timestamp <= this.backlogEnd))
-        endMs = dispatcher.nowMs() + AHEAD_IDLE_MS
+        endMs = runtime.nowMs() + AHEAD_IDLE_MS
       const all = [...batch.changes, ...more.changes]
-      keptUpTo = Math.min(keptUpTo, lastThatFits(all))
+      const bytes = all.reduce((sum, change) => sum + change.bytes, 0)
+      const room = this.hold(bytes) ? AHEAD_BYTES_MAX : Math.max(AHEAD_BYTES_MIN, bytes / 2)
+      if (bytes > room) keptUpTo = Math.min(keptUpTo, lastThatFits(all, room))
       batch = { ...more, changes: all.filter((change) => change.timestamp <= keptUpTo) }
     }
     if (keptUpTo === Infinity) return batch
@@ -158,13 +223,12 @@ export class ResumableWatch<Batch extends Polled<SizedChange>> {
     return { ...batch, token, resolved: Math.min(batch.resolved, keptUpTo) }
   }
 
-  /** Undefined if this client does not know the token's format, or its keyspace's partitions. */
+  /** Undefined if the token's format, or the partitions of its keyspace, are not known. */
   private decode(token: Uint8Array): Position | undefined {
-    const { routes } = this.dispatcher
-    const rule = routes.ruleOf(this.keyspace)
     try {
       const { keyspace, ranges: marked } = readToken(token)
-      if (rule === undefined || keyspace !== routes.keyspaceIdOf(this.keyspace)) return undefined
+      const rule = keyspace === undefined ? undefined : this.runtime.ruleOf(keyspace)
+      if (rule === undefined) return undefined
       const id = keyspaceId(keyspace!)
       const { ranges, cluster } = withoutMark(marked)
       const mark = cluster === undefined ? undefined : { cluster, nonce: 0 }
@@ -220,15 +284,15 @@ function stillNeeded(
 }
 
 /** The timestamp at which the oldest changes fill the limit; `Infinity` = all of them fit. */
-function lastThatFits(changes: readonly SizedChange[]): number {
+function lastThatFits(changes: readonly SizedChange[], limit: number): number {
   let bytes = 0
   const byAge = changes.toSorted((a, b) => a.timestamp - b.timestamp)
-  return byAge.find((change) => (bytes += change.bytes) > AHEAD_BYTES_MAX)?.timestamp ?? Infinity
+  return byAge.find((change) => (bytes += change.bytes) > limit)?.timestamp ?? Infinity
 }
 
 /** One range after the other within a timestamp, so that a token needs one key position. */
-function sorted(changes: readonly SizedChange[], position: Position): SizedChange[] {
-  const startOf = (change: SizedChange): number => rangeOf(position, change).start
+function sorted(changes: readonly SizedChange[], position: Position | undefined): SizedChange[] {
+  const startOf = (change: SizedChange): number => (position ? rangeOf(position, change).start : 0)
   return changes.toSorted(
     (a, b) =>
       a.timestamp - b.timestamp ||
@@ -239,8 +303,4 @@ function sorted(changes: readonly SizedChange[], position: Position): SizedChang
 
 function rangeOf(position: Position, change: SizedChange): ResolvedRange {
   return rangeAt(position.ranges, position.ringPositionOf(change))
-}
-
-function upTo(range: ResolvedRange, limit: number): ResolvedRange {
-  return range.resolved <= limit ? range : { ...range, resolved: timestamp(limit) }
 }
