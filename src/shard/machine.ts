@@ -23,6 +23,7 @@ import {
   NEVER,
   timestamp,
   type KeyRef,
+  type Key,
   type KeyspaceId,
   type OperationId,
   type Segment,
@@ -340,9 +341,14 @@ export class ShardMachine {
     for (const [keyspace, usage] of this.state.usage) yield [keyspace, usage.nextPoint]
   }
 
-  /** For each keyspace in the conflict log, the lowest GC point that drops a record. */
+  /** For each keyspace in the conflict log, the lowest GC point that may end a record. */
   get conflictsDue(): ReadonlyMap<KeyspaceId, number> {
     return this.state.conflicts.dues
+  }
+
+  /** The keys whose logged conflicts may have ended by the GC point. */
+  keysWithDueConflicts(keyspace: KeyspaceId): Key[] {
+    return this.state.conflicts.dueKeys(keyspace, this.gcPoint(keyspace))
   }
 
   /** Approximate number of version rows that the next `stage` will write. */
@@ -369,7 +375,8 @@ export class ShardMachine {
     const { garbage, inherits } = this.state
     if (!garbage.isEmpty || inherits.length > 0 || this.outcomesUntil > 0) return true
     for (const [, point] of this.countsDue()) if (point < Infinity) return true
-    return this.state.conflicts.size > 0
+    for (const due of this.conflictsDue.values()) if (due < Infinity) return true
+    return false
   }
 
   /** Parent shards from whose garbage lists this replica has yet to copy its own part. */

@@ -28,7 +28,7 @@ const INTRODUCED_BY = {
   returnsContexts: FEATURES.documents,
   /** A context may be marked as unseen. Before: such a context is malformed. */
   hasUnseenContexts: FEATURES.pairedContexts,
-  /** The conflict log drops the records that the GC point has passed. */
+  /** Records of the conflict log end with their values (record-end.ts), or their keyspace. */
   collectsConflicts: FEATURES.pairedContexts,
   /** Merge rules apply in every position of a document, and sorted arrays merge cheaply. */
   appliesRulesEverywhere: FEATURES.fieldMerges,

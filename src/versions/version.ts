@@ -262,10 +262,10 @@ export interface ConflictExplanation {
   /** Set if the value that the writer had read was deleted: when the key got a new one. */
   readonly recreatedAt?: number
   /**
-   * Set if the base's value has expired or the key was deleted since: no later than that happened.
-   * The retention of the conflict's record counts from then. Needs evaluation version 11.
+   * The earliest expiry among the sides, or the time of a deletion that preceded the conflict. The
+   * conflict's record lasts for one retention from then. Needs evaluation version 11.
    */
-  readonly baseEndedAt?: number
+  readonly endsAt?: number
 }
 
 /** The fields of the previous version that a blind write needs. */

@@ -261,6 +261,11 @@ const commandsByKind: { readonly [Kind in CommandKind]: fc.Arbitrary<CommandOf<K
   forget: plain({ kind: fc.constant('forget'), ids: few(anId) }),
   'raise-read-bound': fc.constant({ kind: 'raise-read-bound' }),
   collect: plain({ kind: fc.constant('collect'), keyspace: aKeyspace, point: aTimestamp }),
+  'collect-conflicts': plain({
+    kind: fc.constant('collect-conflicts'),
+    keyspace: aKeyspace,
+    keys: few(aKey),
+  }),
   'drop-keyspaces': plain({ kind: fc.constant('drop-keyspaces'), from: aKeyspace, to: aKeyspace }),
   'fence-names': plain({
     kind: fc.constant('fence-names'),
@@ -535,7 +540,7 @@ const anExplanation: fc.Arbitrary<ConflictExplanation> = fc
   })
   .map(({ detail, ...rest }) => (detail === undefined ? rest : { ...rest, detail }))
   .chain((explanation) => fc.constantFrom(explanation, { ...explanation, recreatedAt: 2 ** 50 }))
-  .chain((explanation) => fc.constantFrom(explanation, { ...explanation, baseEndedAt: 2 ** 49 }))
+  .chain((explanation) => fc.constantFrom(explanation, { ...explanation, endsAt: 2 ** 49 }))
 
 const aMetConflict: fc.Arbitrary<DetectedConflict> = plain({
   ...keyed,

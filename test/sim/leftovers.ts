@@ -34,7 +34,13 @@ import { LockQueues } from '../../src/txn/lock-queues.ts'
 import { KvReplica } from '../../src/server/store/replica/kv-replica.ts'
 import { rangeContains } from '../../src/shard/descriptor.ts'
 import { decodeIndexRow } from '../../src/shard/rows/index-rows.ts'
-import { decodeGarbageKey, decodeHeadKey, headKey, TABLE } from '../../src/shard/rows/keys.ts'
+import {
+  decodeConflictKey,
+  decodeGarbageKey,
+  decodeHeadKey,
+  headKey,
+  TABLE,
+} from '../../src/shard/rows/keys.ts'
 import { joined, targetOf } from '../../src/shard/rows/large-rows.ts'
 import { decodeHead } from '../../src/shard/rows/rows.ts'
 import { decodeGarbageList } from '../../src/shard/state/garbage-lists.ts'
@@ -196,9 +202,18 @@ export async function leftInEngine(
     if (needed.has(headKey(segment, keyspace, token, key).toString('latin1'))) need(row.key)
   }
   if (!isSwept) for (const { key } of ofTable(INDEX_TABLES.fieldIndex)) need(key)
-  // Below cluster version 15, only the size of the conflict log is limited.
-  if (node.cluster.view.clusterVersion.number < 15)
-    for (const { key } of ofTable(TABLE.conflicts)) if (ownerOf(key)) need(key)
+  // A record of the conflict log needs a live key, from cluster version 15 on.
+  const live = new Set(
+    ofTable(TABLE.heads)
+      .filter(({ key }) => needed.has(key.toString('latin1')))
+      .map(({ key }) => decodeHeadKey(key))
+      .map(({ keyspace, key }) => `${keyspace}/${key}`),
+  )
+  const keepsAll = node.cluster.view.clusterVersion.number < 15
+  for (const { key } of ofTable(TABLE.conflicts)) {
+    const record = decodeConflictKey(key)
+    if (ownerOf(key) && (keepsAll || live.has(`${record.keyspace}/${record.key}`))) need(key)
+  }
   for (const { key } of ofTable(TABLE.meta)) {
     const shard = key[1] === META.replica ? key.readUInt32BE(2) : 0
     if (key[1] !== META.snapshot && (shard === 0 || node.store.replica(shard))) need(key)

@@ -1,7 +1,6 @@
 /**
  * The `collect` command advances a keyspace's MVCC GC point. Versions superseded at or below the
  * point become invisible to all readers; each replica deletes their rows later (state/garbage.ts).
- * The conflict log drops its records up to the point at once.
  */
 import { timestamp } from '../../base/ids.ts'
 import { DONE } from '../evaluation/replies.ts'
@@ -23,7 +22,7 @@ export const collect: CommandDefinition<CommandOf<'collect'>> = {
   visit({ keyspace }, visitor) {
     visitor.keyspace(keyspace)
   },
-  apply({ state, writeTimestamp, evaluation }, command) {
+  apply({ state, writeTimestamp }, command) {
     // Keep the GC point below every version that has yet to be written. That includes the intents
     // of prepared transactions, which commit at or above their prepare timestamp.
     let least = writeTimestamp
@@ -31,8 +30,6 @@ export const collect: CommandDefinition<CommandOf<'collect'>> = {
       if (prepared.prepareTimestamp < least) least = prepared.prepareTimestamp
     const point = timestamp(Math.min(command.point, least - 1))
     if (!state.dropped.has(command.keyspace)) state.collect(command.keyspace, point)
-    if (evaluation.collectsConflicts)
-      state.conflicts.collect(command.keyspace, state.gcPoint(command.keyspace))
     return DONE
   },
 }

@@ -39,6 +39,8 @@ export interface CommandVisitor {
   keyspace(keyspace: KeyspaceId): void
   /** The command reads the newest version of a key. */
   read(place: KeyRef): void
+  /** Like `read`, for maintenance: the command waits for no lock, and counts as no load. */
+  inspect?(place: KeyRef): void
   /** The command reads the newest versions of a range. */
   range(range: LockRange): void
   /**

@@ -28,10 +28,8 @@ export const dropKeyspaces: CommandDefinition<CommandOf<'drop-keyspaces'>> = {
       if (reads.some(isDropped) || ranges.some(isDropped) || intents.some(isDropped)) return DONE
     }
     state.dropKeyspaces(command)
-    if (evaluation.collectsConflicts) {
-      for (const keyspace of state.conflicts.dues.keys())
-        if (inKeyspaceRange(command, keyspace)) state.conflicts.collect(keyspace, Infinity)
-    }
+    if (evaluation.collectsConflicts)
+      state.conflicts.dropKeyspaces((keyspace) => inKeyspaceRange(command, keyspace))
     return DONE
   },
 }

@@ -8,6 +8,7 @@ import type { Command, CommandKind, CommandOf, RecordedCommand } from '../messag
 import { abort } from './abort.ts'
 import { acknowledge } from './acknowledge.ts'
 import { collect } from './collect.ts'
+import { collectConflicts } from './collect-conflicts.ts'
 import { commit } from './commit.ts'
 import type { CommandDefinition } from './definition.ts'
 import { deleteRange } from './delete-range.ts'
@@ -44,6 +45,7 @@ const COMMANDS: { readonly [Kind in CommandKind]: CommandDefinition<CommandOf<Ki
   'fence-names': fenceNames,
   acknowledge,
   keep,
+  'collect-conflicts': collectConflicts,
 }
 
 /** The definitions, indexed by command number. */

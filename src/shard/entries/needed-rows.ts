@@ -103,6 +103,7 @@ function visitKeys(
   const ignore = (): void => undefined
   const visitor: CommandVisitor = {
     read: (place) => visit(place),
+    inspect: (place) => visit(place),
     operation: (operation) => visit(operation, operation),
     prepared: (id) => prepared.find(id)?.intents.forEach((intent) => visit(intent)),
     keyspace: ignore,
@@ -180,6 +181,10 @@ class RowSearch implements CommandVisitor {
 
   read({ keyspace, key }: KeyRef): void {
     if (this.rowKind === 'heads') this.head(keyspace, key)
+  }
+
+  inspect(place: KeyRef): void {
+    this.read(place)
   }
 
   operation(operation: TransactOperation): void {

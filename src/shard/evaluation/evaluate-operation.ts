@@ -13,7 +13,7 @@ import { lesserExpiry } from '../../txn/participant.ts'
 import { CONTEXT_OF_NOTHING, decodeContext, encodeContext } from '../../versions/context.ts'
 import { dotsPrunedSince } from '../../versions/pruned-dots.ts'
 import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
-import { evaluateWithBase } from '../../versions/base-end.ts'
+import { withRecordEnd } from '../../versions/record-end.ts'
 import { blindVersion, evaluateWrite, type Evaluation } from '../../versions/evaluate.ts'
 import { evaluateOffline } from '../../versions/evaluate-offline.ts'
 import type { EncodedEdit } from '../../versions/encoded-edit.ts'
@@ -207,7 +207,10 @@ export function evaluateCompared(
     gcPoint: state.gcPoint(keyspace),
     base: 'unfetched',
   }
-  let result = offline ? evaluateOffline(input, offline) : evaluateWrite(input)
+  let result = withRecordEnd(
+    input,
+    offline ? evaluateOffline(input, offline) : evaluateWrite(input),
+  )
   if (offline) context.baseBytes += context.liveBytes(entry)
   let builtOnExpiry = NEVER
   if (result.kind === 'need-base') {
@@ -217,7 +220,8 @@ export function evaluateCompared(
     const baseSupersededAt =
       base === 'gone' ? undefined : context.supersededAt(entry, base.timestamp)
     const headFollowsBase = tentative === undefined && baseSupersededAt === current!.timestamp
-    result = evaluateWithBase({ ...input, base, headFollowsBase, baseSupersededAt })
+    const withBase: WriteInput = { ...input, base, headFollowsBase, baseSupersededAt }
+    result = withRecordEnd(withBase, evaluateWrite(withBase))
   }
   return recorded(context, write, entry, tentative, input, result, builtOnExpiry)
 }

@@ -249,6 +249,12 @@ export type Command =
   | { readonly kind: 'acknowledge'; readonly marks: readonly LowWaterMark[] }
   /** Exempts an id from its client's low-water mark. */
   | { readonly kind: 'keep'; readonly id: OperationId }
+  /** Drops the records of these keys that have ended from the conflict log. */
+  | {
+      readonly kind: 'collect-conflicts'
+      readonly keyspace: KeyspaceId
+      readonly keys: readonly Key[]
+    }
 
 /** The client has received the outcome of every sequence number below `lowWater`. */
 export interface LowWaterMark {

@@ -6,13 +6,17 @@ import { timestamp, type Timestamp } from '../../base/ids.ts'
 import { tokenOf } from '../../model/token.ts'
 import type { Row } from '../../storage/engine.ts'
 import { truncateExplanation, sideBoundsOf } from '../../versions/truncate-explanation.ts'
+import { hasEnded } from '../../versions/record-end.ts'
 import type { KeyspaceRules } from '../messages/command.ts'
-import { decodeConflict, retainedFrom, type ConflictRecord } from '../rows/conflict-codec.ts'
+import { decodeConflict, endOfConflict, type ConflictRecord } from '../rows/conflict-codec.ts'
 import { rangeContains } from '../descriptor.ts'
-import { decodeConflictKey, type KeyBounds } from '../rows/keys.ts'
+import { decodeConflictKey, headKey, type KeyBounds } from '../rows/keys.ts'
 import type { ReadElsewhere, ReadLocked } from './reads.ts'
 import type { Read } from '../messages/request.ts'
-import type { ShardState } from '../state/shard-state.ts'
+import { decodeHead } from '../rows/rows.ts'
+import { versionAt, type ShardState } from '../state/shard-state.ts'
+
+const ZERO = Buffer.of(0)
 
 export type ConflictsRead = Extract<Read, { kind: 'conflicts' }>
 
@@ -20,7 +24,7 @@ export type ConflictsRead = Extract<Read, { kind: 'conflicts' }>
 export interface FoundConflicts {
   /** Newest first. */
   readonly records: readonly ConflictRecord[]
-  /** Timestamp of the shard's oldest conflict, of any key, within this retention; 0 = none. */
+  /** Timestamp of the oldest conflict, of any key, that the shard still retains; 0 = none. */
   readonly since: Timestamp
 }
 
@@ -28,11 +32,11 @@ export type ConflictsPlan =
   | {
       readonly kind: 'plan'
       /** The rows to read from the engine. They may be read at any later time. */
-      readonly bounds: KeyBounds
-      /** Their total size. */
+      readonly ranges: readonly KeyBounds[]
+      /** The size of the log's rows. */
       readonly bytes: number
       /** @throws MalformedBytes if a row is corrupt */
-      readonly found: (rows: readonly Row[]) => FoundConflicts
+      readonly found: (rows: readonly (readonly Row[])[]) => FoundConflicts
     }
   | ReadLocked
   | ReadElsewhere
@@ -42,7 +46,8 @@ export type ConflictsPlan =
  * committed and have a conflict to log. If `read.at` is set, the result is that one record, as
  * stored. Otherwise it is a list of records, truncated to fit in one response.
  *
- * The GC point lags behind the retention, and a backup can hold it, so the read goes by `now`.
+ * It skips the records that have ended by `now`. The GC point is not enough for that, because it
+ * lags behind the retention, and a backup can hold it.
  */
 export function planConflicts(
   state: ShardState,
@@ -53,25 +58,32 @@ export function planConflicts(
   const { keyspace, key, at, limit } = read
   const block = state.prepared.locks.readBlocker(keyspace, key, Infinity)
   if (block !== undefined) return { kind: 'locked', holder: block.holder, key }
-  const { range } = state.descriptor
-  if (!rangeContains(range, tokenOf(keyspace, key, rules.partition))) return { kind: 'stale-epoch' }
+  const token = tokenOf(keyspace, key, rules.partition)
+  if (!rangeContains(state.descriptor.range, token)) return { kind: 'stale-epoch' }
   const log = state.conflicts
   const unwritten = log.unwritten()
-  const found = (stored: readonly Row[]): FoundConflicts => {
-    const horizon = now - rules.retentionMicros
-    const rows = log
-      .allRows(stored, unwritten)
-      .filter((row) => retainedFrom(row.key, row.value) > horizon)
+  const horizon = now - rules.retentionMicros
+  const cached = state.heads.peek(keyspace, key)
+  const known = cached?.version
+  const needsHead = cached === undefined && log.hasRecordUpTo(read, horizon)
+  const gte = headKey(state.segment, keyspace, token, key)
+  const ranges = [log.bounds, ...(needsHead ? [{ gte, lt: Buffer.concat([gte, ZERO]) }] : [])]
+  const found = ([stored, heads]: readonly (readonly Row[])[]): FoundConflicts => {
+    const newestVersion = heads?.[0] ? decodeHead(heads[0].value, state.incarnation) : known
+    const head = newestVersion && versionAt(newestVersion, now, state.gcPoint(keyspace))
+    const rows = log.allRows(stored!, unwritten)
     const own = rows.filter((row) => {
       const place = decodeConflictKey(row.key)
-      return place.keyspace === keyspace && place.key === key && (at === 0 || place.at === at)
+      if (place.keyspace !== keyspace || place.key !== key) return false
+      const record = { at: place.at, endsAt: endOfConflict(row.value) }
+      return (at === 0 || place.at === at) && !hasEnded(record, head, horizon)
     })
     const newest = own.reverse().slice(0, limit)
     const records = newest.map((row) => decodeConflict(row.key, row.value))
     const since = rows.length === 0 ? timestamp(0) : decodeConflictKey(rows[0]!.key).at
     return { records: at === 0 ? records.map(cutFor(records.length)) : records, since }
   }
-  return { kind: 'plan', bounds: log.bounds, bytes: log.size, found }
+  return { kind: 'plan', ranges, bytes: log.size, found }
 }
 
 function cutFor(count: number): (record: ConflictRecord) => ConflictRecord {

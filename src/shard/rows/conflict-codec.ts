@@ -72,7 +72,7 @@ const HAS_CAUSE = 4
 const HAS_OVERLAP = 8
 const HAS_FIELDS = 16
 const HAS_RECREATION = 32
-const HAS_BASE_END = 64
+const HAS_END = 64
 const FLAGS_ALL = 127
 
 /**
@@ -117,15 +117,15 @@ export function decodeConflict(key: Buffer, value: Buffer): ConflictRecord {
 }
 
 /**
- * The time from which the retention of a conflict log row counts. It decodes none of the sides.
+ * The `endsAt` of a conflict log row, or Infinity. It decodes none of the sides.
  * @throws MalformedBytes if the bytes are not a conflict log row
  */
-export function retainedFrom(key: Buffer, value: Buffer): number {
+export function endOfConflict(value: Buffer): number {
   const reader = new ByteReader(value)
   readOperationId(reader)
   // The outcome, policy, relation and reason have one byte each.
   reader.u32be()
-  return (reader.u8() & HAS_BASE_END) === 0 ? decodeConflictKey(key).at : reader.varint()
+  return (reader.u8() & HAS_END) === 0 ? Infinity : reader.varint()
 }
 
 export function writeDetectedConflict(writer: ByteWriter, conflict: DetectedConflict): void {
@@ -175,7 +175,7 @@ function readBody(reader: ByteReader): ConflictBody {
 }
 
 function writeExplanation(writer: ByteWriter, explanation: ConflictExplanation): void {
-  const { base, theirs, detail, recreatedAt, baseEndedAt } = explanation
+  const { base, theirs, detail, recreatedAt, endsAt } = explanation
   writer.u8(RELATIONS.indexOf(explanation.relation)).u8(REASONS.indexOf(explanation.reason))
   writer.u8(
     (base === undefined ? 0 : HAS_BASE) |
@@ -184,9 +184,9 @@ function writeExplanation(writer: ByteWriter, explanation: ConflictExplanation):
       (detail?.kind === 'overlap' ? HAS_OVERLAP : 0) |
       (detail?.kind === 'fields' ? HAS_FIELDS : 0) |
       (recreatedAt === undefined ? 0 : HAS_RECREATION) |
-      (baseEndedAt === undefined ? 0 : HAS_BASE_END),
+      (endsAt === undefined ? 0 : HAS_END),
   )
-  if (baseEndedAt !== undefined) writer.varint(baseEndedAt)
+  if (endsAt !== undefined) writer.varint(endsAt)
   if (base !== undefined) writeSide(writer, base)
   if (theirs !== undefined) writeSide(writer, theirs)
   writeSide(writer, explanation.mine)
@@ -202,13 +202,13 @@ function readExplanation(reader: ByteReader): ConflictExplanation {
   const reason = readMember(reader, REASONS, 'reason')
   const flags = reader.u8()
   if (flags > FLAGS_ALL) throw new MalformedBytes(`invalid explanation flags ${flags}`)
-  const baseEnd = (flags & HAS_BASE_END) === 0 ? undefined : { baseEndedAt: reader.varint() }
+  const end = (flags & HAS_END) === 0 ? undefined : { endsAt: reader.varint() }
   const base = (flags & HAS_BASE) === 0 ? undefined : readSide(reader)
   const theirs = (flags & HAS_THEIRS) === 0 ? undefined : readSide(reader)
   const mine = readSide(reader)
   const recreation = (flags & HAS_RECREATION) === 0 ? undefined : { recreatedAt: reader.varint() }
   const detail = readDetail(reader, flags)
-  const explanation = { relation, reason, base, theirs, mine, ...recreation, ...baseEnd }
+  const explanation = { relation, reason, base, theirs, mine, ...recreation, ...end }
   return detail === undefined ? explanation : { ...explanation, detail }
 }
 

@@ -5,13 +5,18 @@
  * because apply must not read node configuration. Memory holds only the keys and sizes of the rows,
  * plus the rows that the engine may not have written yet.
  *
- * A record repeats values of its key, so it is part of the key's history: it is dropped once the
- * keyspace's GC point has passed it, or with the keyspace.
+ * Records also end with the values in them (versions/record-end.ts). The leader proposes
+ * `collect-conflicts` for a key when the GC point reaches one of its records, and again when it
+ * reaches the key's deletion or expiry. That schedule is only in memory, so after a restart every
+ * record is examined again. What the command drops does not depend on it.
  *
  * Conflicts that a cross-shard transaction resolves are logged at commit, not at prepare. Otherwise
  * the log would show merges that never took effect.
  */
-import type { KeyspaceId, Segment, ShardId } from '../../base/ids.ts'
+import type { Key, KeyRef, KeyspaceId, Segment, ShardId } from '../../base/ids.ts'
+import { LazyMap } from '../../base/lazy-map.ts'
+import { hasEnded } from '../../versions/record-end.ts'
+import type { Version } from '../../versions/version.ts'
 import type { Row } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import {
@@ -22,16 +27,26 @@ import {
   type ConflictPosition,
   type KeyBounds,
 } from '../rows/keys.ts'
-import { encodeConflict, retainedFrom, type ConflictRecord } from '../rows/conflict-codec.ts'
+import { encodeConflict, endOfConflict, type ConflictRecord } from '../rows/conflict-codec.ts'
 
 const LOG_BYTES_MAX = 256 * 1024
 
 interface Place {
   readonly key: Buffer
   readonly bytes: number
-  readonly keyspace: KeyspaceId
-  /** The GC point at which the row is dropped. */
-  readonly due: number
+  readonly at: number
+  /** See `ConflictExplanation`; Infinity if it has none. */
+  readonly endsAt: number
+  readonly owner: LoggedKey
+  /** Whether the GC point has passed the record, and its key was found to live on. */
+  isExamined: boolean
+}
+
+/** A key that has records. */
+interface LoggedKey extends KeyRef {
+  records: number
+  /** The earliest deletion or expiry of the key since its head was last examined. */
+  mayEndAt: number
 }
 
 const NO_DUES: ReadonlyMap<KeyspaceId, number> = new Map()
@@ -42,6 +57,7 @@ export class ConflictLog {
   /** The retained rows, oldest first, starting at index `first`. */
   private places: Place[] = []
   private first = 0
+  private readonly keys = new LazyMap<string, LoggedKey>()
   private bytes = 0
   /** Rows added since the last `stage`. */
   private added: Row[] = []
@@ -66,13 +82,31 @@ export class ConflictLog {
     return shardTableBounds('conflicts', this.segment, this.shard)
   }
 
-  /** For each keyspace with records, the lowest GC point that drops one. */
+  /** For each keyspace with records, the lowest GC point at which one must be examined. */
   get dues(): ReadonlyMap<KeyspaceId, number> {
     if (this.knownDues !== undefined) return this.knownDues
     const dues = new Map<KeyspaceId, number>()
-    for (const { keyspace, due } of this.places.slice(this.first))
-      dues.set(keyspace, Math.min(due, dues.get(keyspace) ?? Infinity))
+    for (const place of this.retained) {
+      const { keyspace } = place.owner
+      dues.set(keyspace, Math.min(dueOf(place), dues.get(keyspace) ?? Infinity))
+    }
     return (this.knownDues = dues)
+  }
+
+  /** The keys with a record that must be examined at the GC point `point`. */
+  dueKeys(keyspace: KeyspaceId, point: number): Key[] {
+    const due = this.retained.filter((it) => it.owner.keyspace === keyspace && dueOf(it) <= point)
+    return [...new Set(due.map(({ owner }) => owner.key))]
+  }
+
+  /** Whether the key has a record from `time` or earlier. */
+  hasRecordUpTo(key: KeyRef, time: number): boolean {
+    const owner = this.keys.get(nameOf(key))
+    return this.retained.some((place) => place.owner === owner && place.at <= time)
+  }
+
+  private get retained(): Place[] {
+    return this.places.slice(this.first)
   }
 
   /** The keys and times of the last `count` records, newest first. */
@@ -90,13 +124,37 @@ export class ConflictLog {
     while (this.bytes > LOG_BYTES_MAX && this.places.length - this.first > 1) this.dropOldest()
   }
 
-  /** Drops the records of a keyspace that the GC point `point` has reached. */
-  collect(keyspace: KeyspaceId, point: number): void {
-    const first = this.dues.get(keyspace)
-    if (first === undefined || first > point) return
+  /** Notes when a new head may end the key's records. `previous` dates the one before. */
+  headWritten(key: KeyRef, head: Version, previous = 0): void {
+    if (this.keys.size === 0) return
+    // A transaction that deletes a key and creates it again writes no tombstone.
+    const wasDeleted = head.value === undefined || (head.recreatedAt ?? 0) > previous
+    const at = wasDeleted ? head.timestamp : head.expiry
+    const owner = at === 0 ? undefined : this.keys.get(nameOf(key))
+    if (owner === undefined || owner.mayEndAt <= at) return
+    owner.mayEndAt = at
+    this.knownDues = undefined
+  }
+
+  /** Drops the records of a key that have ended by the GC point `point`. */
+  collect(key: KeyRef, head: Version | undefined, point: number): void {
+    const owner = this.keys.get(nameOf(key))
+    if (owner === undefined) return
+    this.dropAll((place) => place.owner === owner && hasEnded(place, head, point))
+    for (const place of this.places)
+      if (place.owner === owner && place.at <= point) place.isExamined = true
+    owner.mayEndAt = (head?.value !== undefined && head.expiry) || Infinity
+    this.knownDues = undefined
+  }
+
+  dropKeyspaces(isDropped: (keyspace: KeyspaceId) => boolean): void {
+    this.dropAll(({ owner }) => isDropped(owner.keyspace))
+  }
+
+  private dropAll(isDropped: (place: Place) => boolean): void {
     const kept: Place[] = []
-    for (const place of this.places.slice(this.first)) {
-      if (place.keyspace === keyspace && place.due <= point) this.drop(place)
+    for (const place of this.retained) {
+      if (isDropped(place)) this.drop(place)
       else kept.push(place)
     }
     this.places = kept
@@ -105,15 +163,19 @@ export class ConflictLog {
 
   private keep({ key, value }: Row): void {
     const bytes = key.length + value.length
-    const { keyspace } = decodeConflictKey(key)
-    this.places.push({ key, bytes, keyspace, due: retainedFrom(key, value) })
+    const { at, ...logged } = decodeConflictKey(key)
+    const name = nameOf(logged)
+    const owner = this.keys.get(name) ?? { ...logged, records: 0, mayEndAt: Infinity }
+    if (owner.records++ === 0) this.keys.set(name, owner)
+    this.places.push({ key, bytes, at, endsAt: endOfConflict(value), owner, isExamined: false })
     this.bytes += bytes
     this.knownDues = undefined
   }
 
-  private drop({ key, bytes }: Place): void {
+  private drop({ key, bytes, owner }: Place): void {
     this.bytes -= bytes
     this.dropped.push(key)
+    if (--owner.records === 0) this.keys.delete(nameOf(owner))
     this.knownDues = undefined
   }
 
@@ -168,8 +230,14 @@ export class ConflictLog {
    */
   allRows(stored: readonly Row[], unwritten: readonly Row[]): Row[] {
     const rows = new Map([...stored, ...unwritten].map((row) => [row.key.toString('latin1'), row]))
-    return this.places
-      .slice(this.first)
-      .flatMap(({ key }) => rows.get(key.toString('latin1')) ?? [])
+    return this.retained.flatMap(({ key }) => rows.get(key.toString('latin1')) ?? [])
   }
+}
+
+function dueOf({ at, endsAt, owner, isExamined }: Place): number {
+  return Math.min(endsAt, isExamined ? owner.mayEndAt : at)
+}
+
+function nameOf({ keyspace, key }: KeyRef): string {
+  return `${keyspace}/${key}`
 }

@@ -1,4 +1,4 @@
-/** The conflict log keeps no value for longer than the history of its key does. */
+/** The conflict log keeps the records of live keys, and no deleted or expired value for long. */
 import assert from 'node:assert/strict'
 import { RELEASE } from '../../../src/base/release.ts'
 import type { Client } from '../../../src/client/api/client.ts'
@@ -76,6 +76,47 @@ describe('a record in the conflict log', () => {
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
   })
 
+  it('stays while its key lives, also after restarts, and ends when it no longer does', async () => {
+    await start()
+    const ENDINGS: Record<string, (key: string) => Promise<unknown>> = {
+      deleted: (key) => kv.delete(key),
+      expired: (key) => kv.put(key, 'brief', { ttlMs: 100 }),
+      recreated: async (key) => [await kv.delete(key), await kv.put(key, 'new')],
+      replaced: (key) =>
+        kv.transactOnce({
+          then: [key, 'a', 'b', 'c'].flatMap((each) => [
+            { op: 'delete', key: each } as const,
+            { op: 'put', key: each, value: 'new' } as const,
+          ]),
+        }),
+      transacted: (key) => kv.transact((tx) => [key, 'a', 'b', 'c'].map((each) => tx.delete(each))),
+    }
+    const keys = [...Object.keys(ENDINGS), 'lives']
+    for (const key of keys) {
+      await run(kv.put(key, 'first'))
+      await reject(key, key === 'lives' ? 'kept' : SECRET)
+      await run(kv.put(key, 'second'))
+    }
+    await run(kv.put('rotated', 'first'))
+    const brief = { context: Buffer.from('damaged'), ttlMs: 100 }
+    await sdk.conflictsOf(kv.put('rotated', 'a password', brief))
+    await cluster.time.pass(RETENTION_MS + COLLECTED_MS)
+    assert.deepEqual([await logged('rotated'), await nodesWith('a password')], [0, 0])
+    for (const id of [1, 2, 3]) await cluster.install(id, RELEASE)
+    for (const key of keys) assert.equal(await logged(key), 1, key)
+    await cluster.time.pass(COLLECTED_MS)
+    assert.equal(await nodesWith(SECRET), 3)
+
+    for (const [key, end] of Object.entries(ENDINGS)) await run(end(key))
+    await cluster.time.pass(RETENTION_MS + 1000)
+    for (const key of keys) assert.equal(await logged(key), key === 'lives' ? 1 : 0, key)
+    await cluster.time.pass(COLLECTED_MS + 10_000)
+    assert.deepEqual([await nodesWith(SECRET), await nodesWith('kept')], [0, 3])
+    for (const { node } of cluster.running)
+      for (const { machine } of node.store.replicas())
+        assert([...machine.conflictsDue.values()].every((due) => due === Infinity))
+  })
+
   it('lasts for the retention of its own keyspace, and ends when that is dropped', async () => {
     await start()
     await administer({
@@ -105,10 +146,12 @@ describe('a record in the conflict log', () => {
   it('from cluster version 14 is hidden at once, and deleted after the upgrade', async () => {
     await start(releaseAt(14))
     await reject('old', SECRET)
+    await run(kv.put('lives', 'a'))
+    await reject('lives', 'kept')
     await cluster.time.pass(RETENTION_MS + COLLECTED_MS)
     assert.deepEqual([await logged('old'), await nodesWith(SECRET)], [0, 3])
     for (const id of [1, 2, 3]) await cluster.install(id, RELEASE)
     await cluster.time.pass(2 * COLLECTED_MS)
-    assert.equal(await nodesWith(SECRET), 0)
+    assert.deepEqual([await nodesWith(SECRET), await logged('lives')], [0, 1])
   })
 })

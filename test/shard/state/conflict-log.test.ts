@@ -33,7 +33,7 @@ function conflictsOf(
   const read = { kind: 'conflicts', keyspace: KEYSPACE, key: keyOfText(name), limit } as const
   const plan = machine.planConflicts({ ...read, at: timestamp(at) }, RULES, machine.lastTimestamp)
   assert(plan.kind === 'plan', plan.kind)
-  return plan.found(engine.read(plan.bounds))
+  return plan.found(plan.ranges.map((range) => engine.read(range)))
 }
 
 const outcomes = (found: FoundConflicts): (string | undefined)[] =>

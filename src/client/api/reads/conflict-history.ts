@@ -12,7 +12,7 @@ export interface ConflictHistory {
   readonly conflicts: readonly LoggedConflict[]
   /**
    * Timestamp, in microseconds, of the oldest conflict of any key in the shard's conflict log; 0 if
-   * the log is empty. Older conflicts have been discarded, for the log's size or the retention.
+   * the log is empty. The log is limited in size, so older conflicts have been discarded.
    */
   readonly since: number
 }

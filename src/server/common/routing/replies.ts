@@ -32,6 +32,7 @@ export const COMMAND_REPLIES = {
   abort: ['participant', 'rejected'],
   resolve: ['participant'],
   'fence-names': ['done'],
+  'collect-conflicts': ['done'],
   collect: ['done'],
   acknowledge: ['done'],
   keep: ['done'],

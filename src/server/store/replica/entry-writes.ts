@@ -60,6 +60,7 @@ export class EntryWrites {
       case 'keep':
       case 'raise-read-bound':
       case 'collect':
+      case 'collect-conflicts':
       case 'settle':
       case 'fence-names':
         break

@@ -45,6 +45,8 @@ const OUTCOME_GRACE_MICROS = 1_000_000
 /** How long a follower waits for its leader to advance a GC point, in microseconds. */
 const FOLLOWER_DELAY_MICROS = 10_000_000
 const FORWARD_TIMEOUT_MS = 10_000
+/** The most heads that one `collect-conflicts` command reads. */
+const CONFLICT_KEYS_MAX = 64
 
 export interface GcPointsOptions {
   readonly router: Pick<ShardRouter, 'propose'>
@@ -104,7 +106,10 @@ export class GcPoints {
     // Counts are kept per time span, and the last span may end after the last garbage.
     for (const [keyspace, due] of machine.countsDue()) this.collect(replica, keyspace, due, now)
     if (rulesOf(this.options.settings().evaluationVersion).collectsConflicts) {
-      for (const [keyspace, due] of machine.conflictsDue) this.collect(replica, keyspace, due, now)
+      for (const [keyspace, due] of machine.conflictsDue) {
+        if (due > machine.gcPoint(keyspace)) this.collect(replica, keyspace, due, now)
+        else this.collectConflicts(replica, keyspace)
+      }
     }
     const { outcomesUntil, lastTimestamp } = machine
     const removableAt = outcomesUntil + OUTCOME_GRACE_MICROS
@@ -124,6 +129,12 @@ export class GcPoints {
     const next = replica.machine.gcPoint(keyspace) + this.stepOf(keyspace)
     if (minimum > point || next > point) return
     this.propose(replica, `${replica.shard}/${keyspace}`, { kind: 'collect', keyspace, point })
+  }
+
+  private collectConflicts(replica: KvReplica, keyspace: KeyspaceId): void {
+    const keys = replica.machine.keysWithDueConflicts(keyspace).slice(0, CONFLICT_KEYS_MAX)
+    const command = { kind: 'collect-conflicts', keyspace, keys } as const
+    this.propose(replica, `${replica.shard}/${keyspace}`, command)
   }
 
   /**

@@ -68,8 +68,8 @@ export async function readInSnapshot<Page>(
   }
 }
 
-export function* rowsIn(range: ScanRange): EngineReads<Row[]> {
-  return (yield [range])[0]!
+export function* rowsIn(ranges: readonly ScanRange[]): EngineReads<readonly Row[][]> {
+  return yield ranges
 }
 
 async function rowsOf(snapshot: EngineReader, request: EngineRequest): Promise<Row[][]> {

@@ -456,7 +456,7 @@ export class ShardRead {
     this.enter('engine_read')
     if (this.endIfAbandoned() || !this.admit(() => this.advance())) return
     readInSnapshot(
-      rowsIn(plan.bounds),
+      rowsIn(plan.ranges),
       this.call,
       readBytes({ limit: 1, maxBytes: Infinity }, plan.bytes),
       environment,
