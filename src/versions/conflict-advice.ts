@@ -64,7 +64,8 @@ export function adviceOf(explanation: ConflictExplanation, words: ConflictWords)
       return ['Read the key to see its value, who wrote it, and when.', words.overwriteExisting]
     case 'INCOMPATIBLE': {
       const text = mine.value?.type === 'string' ? [words.byLines] : []
-      return [readAgain, ...text, ...lastWins, overwrite]
+      const count = mine.value?.type === 'int' ? [adviceOnCounts(words)] : []
+      return [readAgain, ...text, ...count, ...lastWins, overwrite]
     }
     case 'INCOMPATIBLE_TYPES':
     case 'OVERLAPPING_EDITS': {
@@ -99,6 +100,11 @@ export function adviceOf(explanation: ConflictExplanation, words: ConflictWords)
   }
 }
 
+function adviceOnCounts({ withRules }: ConflictWords): string {
+  const rule = withRules?.([['', 'counter']]) ?? 'the merge rule counter for the empty path'
+  return `If the integer is a count, use an increment, or add up both changes with ${rule}`
+}
+
 /** The rules that would have merged the conflicting fields. */
 function adviceOnFields(
   explanation: ConflictExplanation,
@@ -110,15 +116,21 @@ function adviceOnFields(
   const rules = suggestRules(explanation, fields)
   const repeat = (adds: boolean): string => {
     const pairs = rules.map(
-      ({ pointer, isCounter }) => [pointer, adds && isCounter ? 'counter' : 'lww'] as const,
+      ({ pointer, adding }) => [pointer, adds ? (adding ?? 'lww') : 'lww'] as const,
     )
     return `repeat the write with:\n      ${withRules(pairs)}`
   }
   const advice: string[] = []
-  const counters = rules.filter(({ isCounter }) => isCounter).length
-  if (counters > 0) {
-    const others = counters < rules.length ? ', and keep the later edit of each other field' : ''
-    advice.push(`To add up both changes of each integer${others}, ${repeat(true)}`)
+  const kinds = new Set(rules.map(({ adding }) => adding))
+  const aims = [
+    kinds.has('counter') && 'add up both changes of each integer',
+    kinds.has('list') && 'keep both appends to each array',
+  ].filter((aim) => aim !== false)
+  if (aims.length > 0) {
+    const others = kinds.has(undefined) ? ', and keep the later edit of each other field' : ''
+    advice.push(`To ${aims.join(', ')}${others}, ${repeat(true)}`)
+    if (kinds.has('list'))
+      advice.push('To keep equal elements once, as for tags, use the rule set.')
   }
   if (rules.length > 0) {
     advice.push(`To keep the later edit of each conflicting field, ${repeat(false)}`)

@@ -42,6 +42,16 @@ export function repeatsExpiry({ expiry, ownDots }: IncomingWrite, base: Version)
   return ownDots.length > 0 && expiry !== 0 && expiry === base.expiry
 }
 
+/**
+ * Whether a merged put sets no expiry, and cannot mean to remove that of the head, because it has
+ * not seen it. The value of a put after an offline delete is new, and inherits nothing.
+ * @param base the version of the context, if history still has it
+ */
+export function missesNewExpiry(input: WriteInput, base: Version | undefined): boolean {
+  const { expiry, deletedAt } = input.incoming
+  return expiry === 0 && deletedAt === undefined && base?.expiry !== input.current!.expiry
+}
+
 /** Whether a put has become a delete, and would remove a value that its writer has missed. */
 export function expiresUnseenWrite({ incoming }: WriteInput, head: Version): boolean {
   const isExpiredPut = incoming.value === undefined && incoming.expiry !== 0

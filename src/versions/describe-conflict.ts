@@ -201,7 +201,7 @@ function describeReason(explanation: ConflictExplanation): string {
     case 'OVERLAPPING_EDITS':
       return detail?.kind === 'fields'
         ? 'both sides changed the same fields'
-        : 'both sides changed the same part in different ways'
+        : 'both sides changed the same part, or equal elements make that possible'
     case 'OVERFLOW':
       return 'the sum of both changes overflows a signed 64-bit integer'
     case 'BASE_GONE':

@@ -228,7 +228,9 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     case 'lost':
       return resolved(input, missed, 'LOST', keptVersion(input, head), false)
     case 'merged': {
-      const version = mergedVersion(input, missed, recreates ? incoming.value : resolution.value)
+      const keeps = rules.missesNewExpiry(input, missed.base)
+      const write = keeps ? { ...input, incoming: { ...incoming, keepExpiry: true } } : input
+      const version = mergedVersion(write, missed, recreates ? incoming.value : resolution.value)
       return resolved(input, missed, 'MERGED', version, true)
     }
   }

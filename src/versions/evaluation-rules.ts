@@ -20,8 +20,6 @@ const INTRODUCED_BY = {
   keepsUnchangedExpiry: FEATURES.correctedMerges,
   /** An own dot may be ahead by the maximum skew. Before: by `clockMaxAheadMs`. */
   allowsSkewedDots: FEATURES.skewedDots,
-  /** Only increments and the rule `counter` add up. Before: every write of an integer. */
-  addsOnlyCounts: FEATURES.intendedMerges,
   /** A context may be that of a missing key. */
   hasAbsentContexts: FEATURES.documents,
   /** The reply to a write has the context of its version. */
@@ -72,6 +70,16 @@ const INTRODUCED_BY = {
   checksAssumedExpiries: FEATURES.seenExpiries,
   /** Every live version has its creation time. Before: only after a recent deletion. */
   datesCreations: FEATURES.offlineReceipts,
+  /** Only increments and the rule `counter` add up. Before: every write of an integer. */
+  addsOnlyCounts: FEATURES.intendedMerges,
+  /** Lists and texts merge only if all plausible diffs agree (merge-ambiguous.ts). */
+  checksAmbiguity: FEATURES.intendedMerges,
+  /** Equal changes of a document that may be two events conflict. Before: they count once. */
+  separatesEqualChanges: FEATURES.intendedMerges,
+  /** A merge rule with `*` never hides a more specific one. Before: the first match applies. */
+  ordersRules: FEATURES.intendedMerges,
+  /** A merged put without an expiry keeps one that it has not seen. */
+  keepsUnseenExpiry: FEATURES.intendedMerges,
 } satisfies Record<string, AppliedFeatureRow>
 
 export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_BY]: boolean }

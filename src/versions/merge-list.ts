@@ -2,17 +2,23 @@
  * Three-way merge of lists that preserves both sides' insertions and deletions.
  *
  * Each side's change is a list of hunks, each of which replaces a range of the base. Two hunks
- * clash if they touch the same base element, unless both only delete, or both make the same
- * replacement. All other hunks are applied in base order. An insertion before an element precedes
- * the other side's replacement of that element. If both sides insert at the same position, the
- * elements of the version with the higher dot come first.
+ * clash if they touch the same base element, unless both only delete. Even equal replacements
+ * clash, because they may be two events, such as two sales from a stock of 10. So does an insertion
+ * between elements that the other side replaced. All other hunks are applied in base order. An
+ * insertion before an element precedes the other side's replacement of that element. If both sides
+ * insert at the same position, the elements of the version with the higher dot come first.
  *
  * Elements that both sides inserted are kept twice even if they are equal, because two clients may
  * have enqueued the same job. The result depends only on which dot is higher, not on which side is
  * *theirs* and which is *mine*.
  *
- * An element that one side moved and the other moved or removed is a conflict (merge-moves.ts).
+ * Two more checks follow: other diffs of the same values must give the same result
+ * (merge-ambiguous.ts), and no element may be moved by one side and moved or removed by the other
+ * (merge-moves.ts).
  */
+import type { Diff } from './alignments.ts'
+import { NEWEST_RULES, type EvaluationRules } from './evaluation-rules.ts'
+import { mergeUnambiguously, type Orders } from './merge-ambiguous.ts'
 import { isSameReordering, moveConflict } from './merge-moves.ts'
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
 import { NumberedSides, type Run } from './numbered-sides.ts'
@@ -34,10 +40,16 @@ interface Side {
 
 interface SequenceRules {
   readonly mineIsHigher: boolean
-  readonly checksMoves: boolean
+  readonly evaluation: EvaluationRules
+  /** Whether the base starts with a number. */
+  readonly holdsNumbers: boolean
   readonly budget: WorkBudget
-  /** Default: `diffSequences`. */
-  readonly diff?: typeof diffSequences | undefined
+}
+
+/** Which hunks clash, besides those that change the same elements in different ways. */
+export interface Clashes {
+  readonly equalReplacements: boolean
+  readonly insertionsInReplacements: boolean
 }
 
 /** Merges lists that are arrays of elements. */
@@ -46,36 +58,56 @@ export function mergeLists(
   theirs: readonly Scalar[],
   mine: readonly Scalar[],
   mineIsHigher: boolean,
-  checksMoves = true,
+  evaluation = NEWEST_RULES,
 ): MergeResult {
   const interner = new Interner()
   const all = base.concat(theirs, mine)
   const numbers = new Int32Array(all.map((element) => interner.scalar(element)))
   const sides = new NumberedSides(numbers, base.length, theirs.length)
   const budget = { steps: WORK_STEPS_MAX }
-  const runs = mergeSequences(sides, { mineIsHigher, checksMoves, budget })
+  const holdsNumbers = base[0]?.type === 'int'
+  const runs = mergeSequences(sides, { mineIsHigher, evaluation, holdsNumbers, budget })
   return 'kind' in runs ? runs : merged({ type: 'list', value: elementsIn(all, runs) })
 }
 
 /** The runs of the merged sequence, or the reason why there is none. */
 export function mergeSequences(
   sides: NumberedSides,
-  { mineIsHigher, checksMoves, budget, diff = diffSequences }: SequenceRules,
+  { mineIsHigher, evaluation, holdsNumbers, budget }: SequenceRules,
 ): readonly Run[] | MergeResult {
-  const { base, theirs, mine, theirStart, myStart } = sides
-  const sideOf = (numbers: Int32Array, start: number): Side | undefined => {
-    const hunks = diff(base, numbers, budget)
-    return hunks && { numbers, hunks, start }
-  }
-  const [their, my] = [sideOf(theirs, theirStart), sideOf(mine, myStart)]
+  const { base, theirs, mine, myStart } = sides
+  const [their, my] = [diffSequences(base, theirs, budget), diffSequences(base, mine, budget)]
   if (their === undefined || my === undefined) return unmergeable('WORK_BOUND')
-  const clash = firstClash(their, my)
+  const { checksAmbiguity, checksMoves } = evaluation
+  const clashes = { equalReplacements: checksAmbiguity, insertionsInReplacements: checksAmbiguity }
+  const merge = (one: Diff, other: Diff): Orders | MergeResult =>
+    mergeDiffs(sides, one, other, mineIsHigher, clashes)
+  if (checksAmbiguity) {
+    const runs = mergeUnambiguously(sides, [their, my], merge, holdsNumbers, budget)
+    return 'kind' in runs ? runs : (moveConflict(sides, runs) ?? runs)
+  }
+  const orders = merge(their, my)
+  if ('kind' in orders) return orders
+  if (!checksMoves) return orders[0]!
+  if (isSameReordering(sides)) return [{ start: myStart, end: myStart + mine.length }]
+  return moveConflict(sides, orders[0]!) ?? orders[0]!
+}
+
+/** Applies one diff of each side: first with the higher version's insertions first, then last. */
+export function mergeDiffs(
+  sides: NumberedSides,
+  theirs: Diff,
+  mine: Diff,
+  mineIsHigher: boolean,
+  clashes: Clashes,
+): Orders | MergeResult {
+  const their = { numbers: sides.theirs, hunks: theirs, start: sides.theirStart }
+  const my = { numbers: sides.mine, hunks: mine, start: sides.myStart }
+  const clash = firstClash(their, my, clashes)
   if (clash !== undefined) return unmergeable('OVERLAPPING_EDITS', { kind: 'overlap', ...clash })
   const [higher, lower] = mineIsHigher ? [my, their] : [their, my]
-  const runs = applyHunks(base.length, higher, lower)
-  if (!checksMoves) return runs
-  if (isSameReordering(sides)) return [{ start: myStart, end: myStart + mine.length }]
-  return moveConflict(sides, runs) ?? runs
+  const { length } = sides.base
+  return [applyHunks(length, higher, lower), applyHunks(length, lower, higher)]
 }
 
 /** @param all the elements of the base, theirs and mine */
@@ -86,8 +118,9 @@ export function elementsIn<Element>(all: ArrayLike<Element>, runs: readonly Run[
 }
 
 /** The range of base elements that the first two clashing hunks touch; undefined if none clash. */
-function firstClash(a: Side, b: Side): { start: number; end: number } | undefined {
-  const touching = ({ start, end }: Hunk): boolean => end > start
+function firstClash(a: Side, b: Side, clashes: Clashes): Run | undefined {
+  const touching = ({ start, end }: Hunk): boolean =>
+    end > start || clashes.insertionsInReplacements
   const left = a.hunks.filter(touching)
   const right = b.hunks.filter(touching)
   let i = 0
@@ -96,7 +129,7 @@ function firstClash(a: Side, b: Side): { start: number; end: number } | undefine
     const one = left[i]!
     const other = right[j]!
     const overlap = one.start < other.end && other.start < one.end
-    if (overlap && !agree(a, one, b, other)) {
+    if (overlap && !agree(a, one, b, other, clashes)) {
       return { start: Math.min(one.start, other.start), end: Math.max(one.end, other.end) }
     }
     if (one.end <= other.end) i++
@@ -106,10 +139,13 @@ function firstClash(a: Side, b: Side): { start: number; end: number } | undefine
 }
 
 /** Whether two hunks that touch the same elements are compatible. */
-function agree(a: Side, one: Hunk, b: Side, other: Hunk): boolean {
-  const size = one.to - one.from
-  if (size !== other.to - other.from) return false
+function agree(a: Side, one: Hunk, b: Side, other: Hunk, clashes: Clashes): boolean {
+  const [size, otherSize] = [one.to - one.from, other.to - other.from]
+  // An insertion survives the deletion of its neighbors.
+  if (one.start === one.end || other.start === other.end) return size === 0 || otherSize === 0
+  if (size !== otherSize) return false
   if (size === 0) return true
+  if (clashes.equalReplacements) return false
   if (one.start !== other.start || one.end !== other.end) return false
   for (let i = 0; i < size; i++) {
     if (a.numbers[one.from + i] !== b.numbers[other.from + i]) return false

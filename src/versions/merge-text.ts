@@ -1,7 +1,8 @@
 /**
  * Line-based three-way merge of text, as in `diff3` (Khanna, Kunal, Pierce, "A Formal Investigation
  * of Diff3", 2007). Lines that only one side changed are taken from that side. Where both sides
- * changed the same or adjacent lines, their results must be equal.
+ * changed the same or adjacent lines, their results must be equal. Repeated lines allow several
+ * diffs, which must agree (merge-ambiguous.ts).
  *
  * The node-diff3 library handles adjacent changes. Its running time is quadratic in the number of
  * lines, so it receives only the regions that both sides changed; the diffs alone decide the rest.
@@ -9,6 +10,9 @@
  * version.
  */
 import { diff3MergeRegions } from 'node-diff3'
+import type { Diff } from './alignments.ts'
+import { NEWEST_RULES } from './evaluation-rules.ts'
+import { mergeUnambiguously, type Orders } from './merge-ambiguous.ts'
 import { numberElements, type PackedElements } from './packed-elements.ts'
 import { moveConflict } from './merge-moves.ts'
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
@@ -34,7 +38,7 @@ export function mergeTexts(
   base: string,
   theirs: string,
   mine: string,
-  checksMoves = true,
+  { checksMoves, checksAmbiguity } = NEWEST_RULES,
   budget: WorkBudget = { steps: WORK_STEPS_MAX },
 ): MergeResult {
   // Equal lines have equal bytes, because the texts are well-formed.
@@ -46,15 +50,14 @@ export function mergeTexts(
   const theirHunks = diffSequences(sides.base, sides.theirs, budget)
   const myHunks = diffSequences(sides.base, sides.mine, budget)
   if (theirHunks === undefined || myHunks === undefined) return unmergeable('WORK_BOUND')
-  const result: Run[] = []
-  let copied = 0
-  for (const stretch of changedStretches(sides, theirHunks, myHunks)) {
-    result.push({ start: copied, end: stretch.base.start })
-    const failure = mergeStretch(result, sides, stretch, budget)
-    if (failure !== undefined) return failure
-    copied = stretch.base.end
+  const merge = (their: Diff, my: Diff): Orders | MergeResult => {
+    const runs = mergeLines(sides, their, my, budget)
+    return 'kind' in runs ? runs : [runs]
   }
-  result.push({ start: copied, end: theirStart })
+  const result = checksAmbiguity
+    ? mergeUnambiguously(sides, [theirHunks, myHunks], merge, false, budget)
+    : mergeLines(sides, theirHunks, myHunks, budget)
+  if ('kind' in result) return result
   // Blank and repeated lines, such as closing braces, are deleted and inserted without being moved.
   const isDistinct = (start: number, count: number): boolean =>
     count === 1 && bytes.toString('utf8', starts[start], starts[start + 1]).trim() !== ''
@@ -64,6 +67,25 @@ export function mergeTexts(
     result.map(({ start, end }) => bytes.subarray(starts[start], starts[end])),
   )
   return merged({ type: 'string', value: text.subarray(0, -1).toString() })
+}
+
+/** Applies one diff of each side. */
+function mergeLines(
+  sides: NumberedSides,
+  theirs: Diff,
+  mine: Diff,
+  budget: WorkBudget,
+): readonly Run[] | MergeResult {
+  const result: Run[] = []
+  let copied = 0
+  for (const stretch of changedStretches(sides, theirs, mine)) {
+    result.push({ start: copied, end: stretch.base.start })
+    const failure = mergeStretch(result, sides, stretch, budget)
+    if (failure !== undefined) return failure
+    copied = stretch.base.end
+  }
+  result.push({ start: copied, end: sides.theirStart })
+  return result
 }
 
 /** Each line includes its line feed, and the bytes must end with one. */

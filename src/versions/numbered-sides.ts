@@ -32,4 +32,15 @@ export class NumberedSides {
   numbersIn({ start, end }: Run): Int32Array {
     return this.all.subarray(start, end)
   }
+
+  /** The numbers of all runs, in a buffer of their own. */
+  numbersOf(runs: readonly Run[]): Int32Array {
+    const numbers = new Int32Array(runs.reduce((sum, { start, end }) => sum + end - start, 0))
+    let at = 0
+    for (const run of runs) {
+      numbers.set(this.numbersIn(run), at)
+      at += run.end - run.start
+    }
+    return numbers
+  }
 }

@@ -24,4 +24,5 @@ export const writeRulesOf = byEvaluation(WRITE_RULES, {
   ignoresEmptyDeletes: { hasStayedEmpty: never },
   sparesUnseenWrites: { expiresUnseenWrite: never },
   checksAssumedExpiries: { assumesExpiry: never },
+  keepsUnseenExpiry: { missesNewExpiry: never },
 })

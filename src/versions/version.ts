@@ -148,7 +148,7 @@ export type ConflictRelation = 'STALE' | 'CONCURRENT' | 'EXISTS' | 'UNKNOWN'
  * - `INCOMPATIBLE`: both sides changed the value, or one deleted it, and the changes cannot be
  *   merged.
  * - `INCOMPATIBLE_TYPES`: one side changed the type of the value.
- * - `OVERLAPPING_EDITS`: both sides changed the same elements, lines or fields in different ways.
+ * - `OVERLAPPING_EDITS`: both sides changed the same elements, lines or fields, or may have.
  * - `OVERFLOW`: the sum of both changes overflows a signed 64-bit integer.
  * - `BASE_GONE`: the value that the write was based on is no longer available or is ambiguous.
  * - `UNKNOWN_CONTEXT`: the context cannot be matched to the key's history.

@@ -193,7 +193,7 @@ describe('kvctl: error messages', () => {
       '            + "salt"',
       '',
       '  relation  STALE',
-      '  reason    OVERLAPPING_EDITS: both sides changed the same part in different ways',
+      '  reason    OVERLAPPING_EDITS: both sides changed the same part, or equal elements make that possible',
       '            both changed element 2 of the base',
       '            | "eggs"',
       '',

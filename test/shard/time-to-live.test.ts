@@ -17,6 +17,7 @@ import {
   TestShard,
   write,
 } from './replica.ts'
+import { AS_COUNTER } from '../versions/support.ts'
 
 const EXPIRY = timestamp(T0 + 10 * SECOND)
 const LATER = timestamp(T0 + 20 * SECOND)
@@ -125,7 +126,11 @@ describe('a value with an expiry', () => {
     run(increment('k'))
     const { context } = shard.row('k')
     run(increment('k'))
-    const merging = put('k', { type: 'int', value: 5n }, { context, expiry: EXPIRY })
+    const merging = put(
+      'k',
+      { type: 'int', value: 5n },
+      { context, expiry: EXPIRY, mergeRules: AS_COUNTER },
+    )
     const prepared = shard.one(prepare(operationId(++sequence), [merging]))
     assert(prepared.kind === 'participant' && prepared.response.kind === 'prepared')
     assert.equal(prepared.response.leastExpiry, EXPIRY)

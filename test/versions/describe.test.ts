@@ -121,7 +121,7 @@ describe('describeConflict', () => {
       '  theirs had not seen: the offline edit by "tablet-7" at 2026-07-07T12:00:00.000012Z',
       '',
       '  relation  CONCURRENT',
-      '  reason    OVERLAPPING_EDITS: both sides changed the same part in different ways',
+      '  reason    OVERLAPPING_EDITS: both sides changed the same part, or equal elements make that possible',
       '            both changed line 2 of the base',
       '            | "b"',
       '',

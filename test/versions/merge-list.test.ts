@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { NEWEST_RULES } from '../../src/versions/evaluation-rules.ts'
+import { NEWEST_RULES, rulesOf } from '../../src/versions/evaluation-rules.ts'
 import { mergeLists } from '../../src/versions/merge-list.ts'
 import type { MergeResult } from '../../src/versions/merge-result.ts'
 import { LIST } from '../../src/versions/types/list.ts'
@@ -87,8 +87,10 @@ function reference(higher: Script, lower: Script): string | undefined {
   for (const one of high) {
     for (const other of low) {
       const shared = Math.min(one.end, other.end) - Math.max(one.start, other.start)
-      const same = one.start === other.start && one.end === other.end && one.text === other.text
-      if (shared > 0 && !same && (one.text !== '' || other.text !== '')) return undefined
+      if (shared > 0 && (one.text !== '' || other.text !== '')) return undefined
+      // An insertion between elements that the other side has replaced.
+      const meet = one.start < other.end && other.start < one.end
+      if (meet && one.text !== '' && other.text !== '') return undefined
     }
   }
   let result = ''
@@ -101,7 +103,7 @@ function reference(higher: Script, lower: Script): string | undefined {
     const replacements = [one, other].flatMap((c) =>
       c === undefined || c.end === at ? [] : c.text,
     )
-    result += [...new Set(replacements)].join('')
+    result += replacements.join('')
     if (at < BASE.length && !higher.deleted[at]! && !lower.deleted[at]!) result += BASE[at]!
   }
   return result
@@ -195,14 +197,16 @@ describe('the merge of lists', () => {
     ['keeps an insertion inside what the other deleted', 'abcd', 'ad', 'abxcd', 'axd'],
     ['keeps a change beside an insertion', 'ab', 'yb', 'axb', 'yxb'],
     ['keeps changes of neighbours', 'ab', 'xb', 'ay', 'xy'],
-    ['applies the same change once', 'abc', 'axc', 'axc', 'axc'],
+    ['rejects the same change, which may be two events', 'abc', 'axc', 'axc', undefined],
+    ['rejects two removals that may be of different elements', 'aa', 'a', 'a', undefined],
+    ['rejects an insertion between replaced elements', 'ab', 'xy', 'amb', undefined],
     ['rejects two changes of one element', 'abc', 'axc', 'ayc', undefined],
     ['rejects a change of an element that the other side deleted', 'abc', 'ac', 'axc', undefined],
     ['rejects an element that both moved', 'abcd', 'bcad', 'bcda', undefined],
     ['rejects moves in opposite directions', 'abcde', 'cabde', 'abdec', undefined],
     ['rejects a move of an element that the other side removed', 'abcd', 'bcd', 'bcda', undefined],
     ['rejects two moves of one of several equal elements', 'abcdea', 'bcadea', 'bcdaea', undefined],
-    ['applies the same move once', 'abcd', 'bcda', 'bcda', 'bcda'],
+    ['rejects the same move', 'abcd', 'bcda', 'bcda', undefined],
     ['keeps moves of different elements', 'abcdef', 'bcadef', 'abcefd', 'bcaefd'],
     ['keeps a move beside an append', 'abcd', 'bcad', 'abcdx', 'bcadx'],
     ['keeps a new copy of an element that the other side removed', 'ab', 'b', 'aba', 'ba'],
@@ -212,6 +216,24 @@ describe('the merge of lists', () => {
   for (const [rule, base, theirs, mine, expected] of cases) {
     it(rule, () => assert.equal(letters(merge(base, theirs, mine)), expected))
   }
+
+  it('evaluates older entries as before: one diff, and equal changes count once', () => {
+    const older = (...lists: [string, string, string]) =>
+      letters(
+        mergeLists(elements(lists[0]), elements(lists[1]), elements(lists[2]), true, rulesOf(10)),
+      )
+    assert.equal(older('abc', 'axc', 'axc'), 'axc')
+    assert.equal(older('abcd', 'bcda', 'bcda'), 'bcda')
+    assert.equal(older('aa', 'a', 'a'), 'a')
+    assert.equal(older('ab', 'xy', 'amb'), 'xym')
+  })
+
+  it('rejects assignments to integers that would also be a shift', () => {
+    const ints = (...values: number[]) => (list(...values) as ListValue).value
+    assert.equal(mergeLists(ints(10, 9), ints(9, 8), ints(9, 8), true).kind, 'rejected')
+    assert.equal(mergeLists(ints(1, 2, 3), ints(2, 7, 3), ints(1, 9, 3), true).kind, 'rejected')
+    assert.equal(letters(mergeLists(ints(1, 2, 3), ints(2, 7, 3), ints(1, 2, 9), true)), '279')
+  })
 
   it('reports the base elements that both sides changed', () => {
     const result = merge('abcdef', 'abxyef', 'abczef')

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { diff3MergeRegions } from 'node-diff3'
 import type { MergeResult } from '../../src/versions/merge-result.ts'
+import { NEWEST_RULES, rulesOf } from '../../src/versions/evaluation-rules.ts'
 import { mergeTexts } from '../../src/versions/merge-text.ts'
 import { holds } from './support.ts'
 
@@ -118,7 +119,7 @@ describe('the merge of texts', () => {
 describe('the merge of texts with moved lines', () => {
   const text = (letters: string): string => Array.from(letters).join('\n')
   const kindOf = (base: string, theirs: string, mine: string, checksMoves = true): string =>
-    mergeTexts(text(base), text(theirs), text(mine), checksMoves).kind
+    mergeTexts(text(base), text(theirs), text(mine), checksMoves ? NEWEST_RULES : rulesOf(1)).kind
 
   it('rejects a moved line that the other side moved or removed, except in old log entries', () => {
     assert.equal(kindOf('abcde', 'bcade', 'bcdea'), 'rejected')

@@ -39,6 +39,7 @@ import { writesOverQuota } from './quota.ts'
 import { countRewrite, isEdit, rewriteLimitOf, rewritesTooMuch, voteLimitOf } from './rewrites.ts'
 import type { HeadWrite } from './write-heads.ts'
 import { RangeValidation, validateRead } from '../reads/validation.ts'
+import { hasKeptExpiry } from './kept-expiry.ts'
 import { WRITES, CODECS } from './operations.ts'
 
 /** A merge parses its base, the stored document and the incoming one. */
@@ -320,8 +321,12 @@ export class TransactionWork {
         const { version, outcome, storeDot } = evaluated
         const before = this.tentative.get(entry)
         const movingExpiry = before?.relativeExpiry === true ? before.version.expiry : undefined
+        const keptExpiry = hasKeptExpiry(operation, outcome, version.expiry)
         const relativeExpiry =
-          operation.op === 'put' && operation.keepExpiry !== true && outcome !== 'LOST'
+          operation.op === 'put' &&
+          operation.keepExpiry !== true &&
+          outcome !== 'LOST' &&
+          !keptExpiry
             ? operation.ttlMicros !== undefined && version.value !== undefined
             : version.expiry === movingExpiry || evaluated.startsTtl === true
         const isPlainPut = operation.op === 'put' && outcome === 'APPLIED'
@@ -341,7 +346,8 @@ export class TransactionWork {
         if (evaluated.builtOnExpiry !== movingExpiry || outcome === 'MERGED')
           this.leastExpiry = lesserExpiry(this.leastExpiry, evaluated.builtOnExpiry)
         const value = evaluated.returned && this.kept(operation, evaluated.returned)
-        this.push({ outcome, timestamp: context.writeTimestamp, value })
+        const result = { outcome, timestamp: context.writeTimestamp, value }
+        this.push(keptExpiry ? { ...result, keptExpiry } : result)
         return undefined
       }
       case 'unchanged': {

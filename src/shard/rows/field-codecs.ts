@@ -208,15 +208,30 @@ export function readOptionalValue(reader: ByteReader): Value | undefined {
 
 export const OUTCOMES: readonly WriteOutcome[] = ['APPLIED', 'MERGED', 'WON', 'LOST']
 
+/** In a result, the outcomes are followed by a merge with `keptExpiry`. */
+const RESULT_KINDS = [...OUTCOMES, 'kept-expiry'] as const
+
 export function writeWriteResult(writer: ByteWriter, result: WriteResult): void {
-  writer.u8(OUTCOMES.indexOf(result.outcome)).varint(result.timestamp)
+  writeResultHead(writer, result)
   writeOptionalValue(writer, result.value)
 }
 
 export function readWriteResult(reader: ByteReader): WriteResult {
-  const outcome = readMember(reader, OUTCOMES, 'outcome')
+  return { ...readResultHead(reader), value: readOptionalValue(reader) }
+}
+
+/** Writes all of a result but its value. */
+export function writeResultHead(writer: ByteWriter, result: WriteResult): void {
+  const kind = result.keptExpiry ? 'kept-expiry' : result.outcome
+  writer.u8(RESULT_KINDS.indexOf(kind)).varint(result.timestamp)
+}
+
+export function readResultHead(reader: ByteReader): Omit<WriteResult, 'value'> {
+  const outcome = readMember(reader, RESULT_KINDS, 'outcome')
   const at = readTimestamp(reader)
-  return { outcome, timestamp: at, value: readOptionalValue(reader) }
+  return outcome === 'kept-expiry'
+    ? { outcome: 'MERGED', timestamp: at, keptExpiry: true }
+    : { outcome, timestamp: at }
 }
 
 /** 0 = none, otherwise 1 + the index in `POLICIES`. */

@@ -12,13 +12,13 @@ import { valueBytes } from '../../versions/value-codec.ts'
 import { readVersion, writeVersion } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import {
-  OUTCOMES,
+  readResultHead,
+  writeResultHead,
   readBranch,
   readCoordinator,
   readKey,
   readKeyspace,
   readList,
-  readMember,
   readOperationId,
   readOptionalValue,
   readRangeCheck,
@@ -236,7 +236,7 @@ function writePreparedResult(
   intents: readonly Intent[],
   parts: RecordPart[] | undefined,
 ): void {
-  writer.u8(OUTCOMES.indexOf(result.outcome)).varint(result.timestamp)
+  writeResultHead(writer, result)
   if (result.value === undefined) {
     writer.u8(VALUE_NONE)
     return
@@ -253,14 +253,13 @@ function readPreparedResult(
   intents: readonly Intent[],
   readPart: PartReader,
 ): WriteResult {
-  const outcome = readMember(reader, OUTCOMES, 'outcome')
-  const timestamp = readTimestamp(reader)
+  const head = readResultHead(reader)
   const where = reader.u8()
-  if (where === VALUE_NONE) return { outcome, timestamp, value: undefined }
-  if (where === VALUE_OWN) return { outcome, timestamp, value: readOptionalValue(reader) }
-  if (where === VALUE_IN_PART) return { outcome, timestamp, value: readPart(readOptionalValue) }
+  if (where === VALUE_NONE) return { ...head, value: undefined }
+  if (where === VALUE_OWN) return { ...head, value: readOptionalValue(reader) }
+  if (where === VALUE_IN_PART) return { ...head, value: readPart(readOptionalValue) }
   const intent = where === VALUE_OF_INTENT ? intents[reader.varint()] : undefined
   if (intent === undefined)
     throw new MalformedBytes(`invalid value reference of kind ${where} in a prepared result`)
-  return { outcome, timestamp, value: intent.version.value }
+  return { ...head, value: intent.version.value }
 }

@@ -4,9 +4,10 @@
  */
 import { diffDistinct } from '../distinct-diff.ts'
 import { packTexts, numberElements } from '../packed-elements.ts'
-import { elementsIn, mergeSequences } from '../merge-list.ts'
+import { elementsIn, mergeDiffs, mergeSequences } from '../merge-list.ts'
 import { NumberedSides } from '../numbered-sides.ts'
 import { areSame, type diffSequences, type WorkBudget } from '../sequence-diff.ts'
+import type { MergeRules } from '../types/type.ts'
 import type { ArraySides } from './array-sides.ts'
 import type { Children, JsonNode } from './node.ts'
 import { eachSide, type Sides } from './sides.ts'
@@ -136,27 +137,32 @@ export function withoutIds(
 /** The identities of the merged array, in order; undefined = a conflict, or the budget ran out. */
 export function mergeOrder(
   identities: Identities,
-  mineIsHigher: boolean,
+  rules: MergeRules,
   budget: WorkBudget,
 ): Int32Array | undefined {
   const [base, theirs, mine] = identities.sequences
   if (areSame(base, theirs)) return mine
   if (areSame(base, mine)) return theirs
-  return mergeOrderByDiff(identities, mineIsHigher, budget, diffDistinct)
+  return mergeOrderByDiff(identities, rules, budget, diffDistinct)
 }
 
 /** Merges the two orders as lists, whose changes `diff` finds. */
 export function mergeOrderByDiff(
-  { count, all, sequences: [base, theirs, mine], positions }: Identities,
-  mineIsHigher: boolean,
+  { count, ids, all, sequences: [base, theirs, mine], positions }: Identities,
+  { mineIsHigher, evaluation }: MergeRules,
   budget: WorkBudget,
   diff: typeof diffSequences,
 ): Int32Array | undefined {
   if (areSame(theirs, mine)) return mine
   const sides = new NumberedSides(all, base.length, theirs.length)
-  const runs = mergeSequences(sides, { mineIsHigher, checksMoves: false, budget, diff })
-  if ('kind' in runs) return undefined
-  const order = elementsIn(all, runs)
+  const [their, my] = [diff(base, theirs, budget), diff(base, mine, budget)]
+  if (their === undefined || my === undefined) return undefined
+  // Without ids, a replacement may be several edits, and an insertion belongs between two of them.
+  const insertionsInReplacements = evaluation.checksAmbiguity && ids.length === 0
+  const clashes = { equalReplacements: false, insertionsInReplacements }
+  const orders = mergeDiffs(sides, their, my, mineIsHigher, clashes)
+  if ('kind' in orders) return undefined
+  const order = elementsIn(all, orders[0]!)
   // The list merge duplicates an element that both sides moved, and restores one that was moved by
   // one side and removed by the other.
   const counts = new Int32Array(count)
@@ -187,12 +193,13 @@ export function mergedArray(
 /** The list merge; undefined = a conflict, or the budget ran out. */
 export function mergeTextLists(
   arrays: ArraySides,
-  mineIsHigher: boolean,
+  { mineIsHigher, evaluation }: MergeRules,
   budget: WorkBudget,
 ): string | undefined {
   const [base, theirs] = arrays.children
   const sides = new NumberedSides(arrays.numbers, base.count, theirs.count)
-  const runs = mergeSequences(sides, { mineIsHigher, checksMoves: true, budget })
+  const holdsNumbers = base.count > 0 && base.node(0).isNumber
+  const runs = mergeSequences(sides, { mineIsHigher, evaluation, holdsNumbers, budget })
   if ('kind' in runs) return undefined
   return arrayText(runs.filter(({ start, end }) => start < end).map((run) => arrays.text(run)))
 }

@@ -76,13 +76,18 @@ class DocumentMerge {
   private readonly documentRules: typeof DOCUMENT_RULES
   /** Only in older entries: rules are ignored where an array or object is not opened. */
   private readonly skipsUnopenedRules: boolean
+  /** False only in older entries, where most equal changes count once. */
+  private readonly separatesEqualChanges: boolean
+  /** The member that identifies the elements of the innermost open array. */
+  private idName = ID
   private readonly budget: WorkBudget
 
   constructor(rules: MergeRules, budget: WorkBudget) {
     this.rules = rules
     this.documentRules = documentRulesOf(rules.evaluation)
     this.skipsUnopenedRules = !rules.evaluation.appliesRulesEverywhere
-    this.matching = rules.paths ?? []
+    this.separatesEqualChanges = rules.evaluation.separatesEqualChanges
+    this.matching = this.documentRules.inMatchingOrder(rules.paths ?? [])
     this.budget = budget
   }
 
@@ -133,8 +138,7 @@ class DocumentMerge {
     if (rule !== undefined) return this.byRule(rule, sides)
     if (areObjects(sides)) return this.objects(sides)
     if (areArrays(sides)) return this.arrays(sides, undefined)
-    // Two sales from a stock of 10 must not leave 9.
-    if (base?.isNumber === true && theirs.isNumber && mine.isNumber) return undefined
+    if (theirs.isNumber && mine.isNumber && this.mayBeAmount(base)) return undefined
     const created = [undefined, theirs, mine] as const
     if (areObjects(created) || areArrays(created)) return this.replacements(base!, created)
     if (theirs.text === mine.text) return mine.text
@@ -142,13 +146,23 @@ class DocumentMerge {
     return areStrings && this.rules.text ? this.lines(base, theirs, mine) : undefined
   }
 
+  /**
+   * Whether equal numbers at the current path may be two events. Two sales from a stock of 10 must
+   * not leave 9, and two first votes must not leave 1. An id only names what both sides created.
+   */
+  private mayBeAmount(base: Field): boolean {
+    if (base?.isNumber === true) return true
+    const name = this.path.at(-1)
+    return this.separatesEqualChanges && name !== ID && name !== this.idName
+  }
+
   /** Two objects or arrays that replace a value of another type. */
   private replacements(base: JsonNode, created: Changed): string | undefined {
     const [, theirs, mine] = created
     const inner = this.innerRules()
     const areEqual = theirs.text === mine.text
-    if (areEqual && inner.additive().isEmpty) return mine.text
-    if (inner.isEmpty) return undefined
+    if (areEqual && inner.additive().isEmpty && !this.separatesEqualChanges) return mine.text
+    if (!areEqual && inner.isEmpty) return undefined
     if (base.text === 'null') return this.changedByBoth(created)
     // Another value may have held the counts in another form, so they do not start from 0.
     return areEqual && this.changedByBoth(created) === mine.text ? mine.text : undefined
@@ -202,7 +216,7 @@ class DocumentMerge {
       if (kind === 'set' && inner.additive().areInAddedByBoth(nodes)) return undefined
     }
     if (kind === 'set') return mergeSets(elements)
-    return mergeTextLists(elements, this.rules.mineIsHigher, this.budget)
+    return mergeTextLists(elements, this.rules, this.budget)
   }
 
   /** Walks the three lists of members together, since they are sorted by name. */
@@ -235,13 +249,16 @@ class DocumentMerge {
     const baseCount = elements.children[0].count
     if (identities === undefined) {
       const hasRule = hasInnerRule || (keyName !== undefined && !this.skipsUnopenedRules)
-      return sides[1].text === sides[2].text && !hasRule ? sides[2].text : undefined
+      // Two sides that have emptied the array cannot have meant different elements.
+      const mayBeTwoEvents = this.separatesEqualChanges && elements.children[2].count > 0
+      const isOneChange = sides[1].text === sides[2].text && !hasRule && !mayBeTwoEvents
+      return isOneChange ? sides[2].text : undefined
     }
     const { ids, sequences, positions } = identities
     if (hasInnerRule && this.innerRules().areInReplaced(withoutIds(elements, identities))) {
       return undefined
     }
-    const order = mergeOrder(identities, this.rules.mineIsHigher, budget)
+    const order = mergeOrder(identities, this.rules, budget)
     if (order === undefined) return undefined
     const { children } = elements
     const numbers = elements.divide(elements.numbers)
@@ -262,11 +279,18 @@ class DocumentMerge {
           return position === ABSENT ? undefined : children[side].node(position)
         })
         const isAddedByBoth = base === ABSENT && theirs !== ABSENT && mine !== ABSENT
-        const lacksId = isAddedByBoth && ids[id] === undefined && fields[2]!.isObject
-        if (lacksId && hasInnerRule && baseCount > 0) return undefined
+        const lacksId = isAddedByBoth && ids[id] === undefined
+        if (lacksId && fields[2]!.isObject && hasInnerRule && baseCount > 0) return undefined
+        // Both may have appended a payment of 500, so one must not be stored unless a rule adds up.
+        const mayBeTwo = lacksId && this.separatesEqualChanges
+        if (mayBeTwo && this.innerRules().additive().isEmpty) return undefined
         const index = base === ABSENT ? Math.min(theirs, mine) : base
         const located = this.rules.fieldOrder && { name: keyName ?? ID, id: ids[id] ?? '' }
+        const { idName } = this
+        this.idName = keyName ?? ID
         texts.set(id, this.child(index, fields, located) ?? '')
+        this.idName = idName
+        if (mayBeTwo && texts.get(id) === fields[2]!.text) return undefined
       }
     }
     return mergedArray(children[0], order, texts)
@@ -274,7 +298,7 @@ class DocumentMerge {
 
   private lines(base: JsonNode, theirs: JsonNode, mine: JsonNode): string | undefined {
     const texts = eachSide([base, theirs, mine], ({ text }) => stringOf(text))
-    const result = mergeTexts(...texts, true, this.budget)
+    const result = mergeTexts(...texts, this.rules.evaluation, this.budget)
     return result.kind === 'merged' ? JSON.stringify(result.value!.value) : undefined
   }
 

@@ -14,11 +14,12 @@ import { greaterStringOrNumber } from './merge-rules.ts'
 export const documentRulesOf = byEvaluation(DOCUMENT_RULES, {
   appliesRulesEverywhere: {
     identify: identifyAllOrNone,
-    mergeOrder: (identities, mineIsHigher, budget) =>
-      mergeOrderByDiff(identities, mineIsHigher, budget, diffSequences),
+    mergeOrder: (identities, rules, budget) =>
+      mergeOrderByDiff(identities, rules, budget, diffSequences),
   },
   comparesNumbers: { areEqualNumbers: () => false },
   comparesTimes: { greaterOf: greaterStringOrNumber },
+  ordersRules: { inMatchingOrder: (rules) => rules },
 })
 
 /** Identifies all elements by their texts if one has no string or integer as its id. */

@@ -65,6 +65,27 @@ export function checkRulesFit(type: Value['type'] | undefined, rules: readonly P
   )
 }
 
+/**
+ * Moves each rule before the first that would hide it with a `*`, such as `/*` for `/votes` or
+ * `/stats/votes`. The others keep their order.
+ */
+export function inMatchingOrder(rules: readonly PathRule[]): readonly PathRule[] {
+  const ordered: PathRule[] = []
+  for (const rule of rules) {
+    const at = ordered.findIndex(({ path }) => hides(path, rule.path))
+    ordered.splice(at < 0 ? ordered.length : at, 0, rule)
+  }
+  return ordered
+}
+
+function hides(general: readonly string[], specific: readonly string[]): boolean {
+  return (
+    general.length <= specific.length &&
+    general.every((step, at) => step === '*' || step === specific[at]) &&
+    general.some((step, at) => step !== specific[at])
+  )
+}
+
 /** The rules whose pointers have `step` at this depth, in their order. */
 export function rulesBelow(
   rules: readonly PathRule[],

@@ -8,8 +8,8 @@ const PATH_TRUNCATED_BYTES = 500
 
 export interface SuggestedRule {
   readonly pointer: string
-  /** Whether `counter` would merge the field. `lww` merges any. */
-  readonly isCounter: boolean
+  /** The rule that would keep both changes, if one does. `lww` merges any field. */
+  readonly adding: 'counter' | 'list' | undefined
 }
 
 /** Leaves out the fields that no rule resolves, and the root, for which `lww` is an overwrite. */
@@ -20,16 +20,17 @@ export function suggestRules(
   const roots = [base, theirs, mine].flatMap((side) =>
     side?.value?.type === 'json' ? [new JsonNode(side.value.value)] : [],
   )
-  const counters = new Map<string, boolean>()
+  const rules = new Map<string, SuggestedRule['adding']>()
   for (const field of fields.flatMap(insideNull)) {
     const bytes = toUtf8(field.path)
     const isCut = field.truncated && JSON.stringify(bytes).length >= PATH_TRUNCATED_BYTES
     const path = isCut || isRemoved(field) ? undefined : pathOf(bytes)
     if (path === undefined || path.length === 0) continue
     const pointer = fromUtf8(pointerOf(withWildcards(path, roots)))
-    counters.set(pointer, mayBeCounter(field) && counters.get(pointer) !== false)
+    const adding = mayBeCounter(field) ? 'counter' : hasTwoAppends(field) ? 'list' : undefined
+    rules.set(pointer, rules.has(pointer) && rules.get(pointer) !== adding ? undefined : adding)
   }
-  return [...counters].map(([pointer, isCounter]) => ({ pointer, isCounter }))
+  return [...rules].map(([pointer, adding]) => ({ pointer, adding }))
 }
 
 /**
@@ -67,6 +68,12 @@ export function isRemoved({ theirs, mine }: ConflictingField): boolean {
 export function mayBeCounter({ base, theirs, mine }: ConflictingField): boolean {
   const texts = [base?.value ?? '0', theirs?.value, mine?.value]
   return texts.every((text) => text !== undefined && integerOf(text) !== undefined)
+}
+
+/** Whether both sides have only appended to an array, as far as a truncated field shows. */
+function hasTwoAppends({ base, theirs, mine }: ConflictingField): boolean {
+  const start = (base?.value ?? '[]').slice(0, -1)
+  return start.startsWith('[') && [theirs, mine].every((side) => side?.value.startsWith(start))
 }
 
 /** Replaces array indexes, as far as the documents, which may be truncated, show them. */

@@ -19,6 +19,7 @@ import { NumberedSides } from '../numbered-sides.ts'
 import { WORK_STEPS_MAX } from '../sequence-diff.ts'
 import type { ListValue, Scalar } from '../value.ts'
 import { readTagged } from './encoding.ts'
+import { TAG_INT } from './int.ts'
 import {
   ARRAY_ELEMENTS_MAX,
   Chunks,
@@ -105,16 +106,17 @@ export const LIST: Type<ListValue> = {
   emptyBase() {
     return { type: 'list', value: [] }
   },
-  merge(base, theirs, mine, { mineIsHigher, evaluation: { checksMoves } }) {
+  merge(base, theirs, mine, { mineIsHigher, evaluation }) {
     const lists = [base, theirs, mine]
     if (lists.every((list) => listLength(list) <= ARRAY_ELEMENTS_MAX && !heldChunks(list))) {
-      return mergeLists(base.value, theirs.value, mine.value, mineIsHigher, checksMoves)
+      return mergeLists(base.value, theirs.value, mine.value, mineIsHigher, evaluation)
     }
     // Equal scalars have equal encodings, which take far less memory than decoded elements.
     const elements = packChunks(lists.flatMap((list) => chunksOf(list).items))
     const sides = new NumberedSides(numberElements(elements), listLength(base), listLength(theirs))
     const budget = { steps: WORK_STEPS_MAX }
-    const runs = mergeSequences(sides, { mineIsHigher, checksMoves, budget })
+    const holdsNumbers = elements.bytes[elements.starts[0]!] === TAG_INT
+    const runs = mergeSequences(sides, { mineIsHigher, evaluation, holdsNumbers, budget })
     return 'kind' in runs ? runs : merged(chunksOfRuns(elements, runs).toList())
   },
 

@@ -46,11 +46,11 @@ export const STRING: Type<StringValue> = {
     return undefined
   },
   agreesWhenEqual: true,
-  merge(base, theirs, mine, { text, evaluation: { checksMoves } }) {
+  merge(base, theirs, mine, { text, evaluation }) {
     if (base.value === theirs.value) return merged(mine)
     if (base.value === mine.value) return merged(theirs)
     return text
-      ? mergeTexts(base.value, theirs.value, mine.value, checksMoves)
+      ? mergeTexts(base.value, theirs.value, mine.value, evaluation)
       : unmergeable('INCOMPATIBLE')
   },
 

@@ -107,7 +107,7 @@ class History {
         : kv.delete(key, options))
       this.check('online', saved.outcome, expected)
       assert.deepEqual(saved.value ?? value, model.read().value)
-      this.editors.set(actor, { seen: model.read(), context: saved.context! })
+      this.editors.set(actor, { seen: model.read(), context: (saved.stored ?? saved).context! })
     } catch (error) {
       if (!isConflict(error)) throw error
       this.check('online', 'CONFLICT', expected)

@@ -70,8 +70,13 @@ export class ReferenceKey {
     const { seen, policy, actor, editedAt, value } = write
     const current = this.read().value
     const store = (outcome: Outcome, result: Doc | undefined, madeAt: number): Outcome => {
-      const keeps = outcome === 'LOST' || write.expiresAt === 'keep'
       const kept = current === undefined ? Infinity : this.versions.at(-1)!.expiresAt
+      const missesExpiry =
+        outcome === 'MERGED' &&
+        !write.recreates &&
+        (write.expiresAt ?? Infinity) === Infinity &&
+        kept !== seen?.expiresAt
+      const keeps = outcome === 'LOST' || write.expiresAt === 'keep' || missesExpiry
       const expiresAt = keeps ? kept : (write.expiresAt ?? Infinity)
       const isNew = isReplacement || (write.recreates === true && outcome !== 'LOST')
       const followsGap = current === undefined || isNew

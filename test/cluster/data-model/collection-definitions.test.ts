@@ -70,25 +70,22 @@ describe('defining a collection', () => {
     assert.deepEqual(await run(kv.listCollections()), [])
   })
 
-  it('makes the SDK warn once of superseded rules and hidden rules', async () => {
+  it('makes the SDK warn once of superseded rules', async () => {
     const kv = await start({ nodes: 1 })
     const older = { ...DEFINITION, merge: { '/a': 'max' } } as const
-    const issues = await run(kv.defineCollection('warned', older))
+    await run(kv.defineCollection('warned', older))
     await run(kv.defineCollection('warned', { ...older, merge: { '/a': 'counter' } }))
-    const { context } = await run(issues.put('1', {}))
     const warn = sinon.stub(process, 'emitWarning')
     try {
       for (let round = 0; round < 2; round++) {
         await run(kv.defineCollection('warned', older))
-        await run(issues.put('1', {}, { context, merge: { '/*': 'lww', '/b': 'max' } }))
       }
     } finally {
       warn.restore()
     }
-    const codes = ['DEFINITION', 'HIDDEN_RULE']
     assert.deepEqual(
       warn.args.map(([, options]) => options),
-      codes.map((code) => ({ code: `RINGKV_${code}` })),
+      [{ code: 'RINGKV_DEFINITION' }],
     )
     await run(kv.defineCollection('warned', { ...older, replaceMerge: true }))
     assert.deepEqual((await run(kv.getCollection('warned'))).merge, older.merge)

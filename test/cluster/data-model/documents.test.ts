@@ -250,22 +250,19 @@ describe('documents', () => {
     )
   })
 
-  it('count equal numbers in a new field once, unless it has the rule counter', async () => {
-    for (const [n, merge] of [
-      [1, {}],
-      [2, { '/n': 'counter' }],
-    ] as const) {
-      const [created, patched] = [`created:${n}`, `patched:${n}`]
-      const { context } = await run(kv.read(created))
-      for (let puts = 0; puts < 2; puts++) await run(kv.put(created, { n: 1 }, { context, merge }))
-      assert.deepEqual(await run(kv.getJson(created)), { n })
+  it('reject equal numbers in a new field, unless it has the rule counter', async () => {
+    const merge = { '/n': 'counter' } as const
+    const { context } = await run(kv.read('created'))
+    await run(kv.put('created', { n: 1 }, { context }))
+    await assert.rejects(run(kv.put('created', { n: 1 }, { context })), { code: 'CONFLICT' })
+    await run(kv.put('created', { n: 1 }, { context, merge }))
+    assert.deepEqual(await run(kv.getJson('created')), { n: 2 })
 
-      const session = await sessionWith(patched, {})
-      session.patch(patched, COUNT, { merge })
-      await run(kv.patch(patched, COUNT))
-      await run(session.commit(kv))
-      assert.deepEqual(await run(kv.getJson(patched)), { n })
-    }
+    const session = await sessionWith('patched', {})
+    session.patch('patched', COUNT, { merge })
+    await run(kv.patch('patched', COUNT))
+    await run(session.commit(kv))
+    assert.deepEqual(await run(kv.getJson('patched')), { n: 2 })
   })
 
   it('are merged under the rules of all offline edits, the later ones first', async () => {

@@ -11,6 +11,7 @@ import { COMMIT } from './commit.ts'
 import { CONFLICTS } from './conflicts.ts'
 import { CONSENSUS } from './consensus.ts'
 import { DOCUMENTS_GROUP } from './documents.ts'
+import { MERGES } from './merges.ts'
 import { DOCUMENT_COPIES } from './document-copies.ts'
 import { FAILURE_DOMAINS } from './failure-domains.ts'
 import { GARBAGE_GROUP } from './garbage.ts'
@@ -113,6 +114,7 @@ export const GROUPS: readonly MutantGroup[] = [
   PROCESS_GROUP,
   BACKUP_REPOSITORY,
   DOCUMENT_COPIES,
+  MERGES,
   CLIENTS,
   HTTP_API,
   SCHEDULING,

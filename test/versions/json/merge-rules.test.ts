@@ -38,6 +38,15 @@ const ROWS: [string, Record<string, string>, sides: Data[], now: Data, version5:
     { l: [1] },
   ],
   ['elements under null', EACH, [null, [n(1)], [n(1)]], [n(2)], [n(1)]],
+  ['a counter that follows a wildcard', { '/*': 'lww', '/f': 'counter' }, [0, 1, 1], 2, 1],
+  [
+    'an inner rule that follows a wildcard',
+    { '/*': 'lww', '/f/n': 'max' },
+    [n(0), n(9), n(2)],
+    CONFLICT,
+    n(2),
+  ],
+  ['equal elements that a counter does not cover', EACH, [[], [note], [note]], CONFLICT, [note]],
   ['a counter under lww', { '/*': 'lww', ...INNER }, [n(0), n(1), n(2)], CONFLICT, n(2)],
   ['a counter under atomic', { '/f': 'atomic', ...INNER }, [n(0), n(1), n(1)], CONFLICT, n(1)],
   ['an earlier rule under lww', { '/f/n': 'max', '/*': 'lww' }, [n(0), n(9), n(2)], CONFLICT, n(2)],
@@ -217,7 +226,7 @@ describe('the rules of a merge', () => {
         })
         if (hasKeys) assert.equal(found.length, 1)
       }),
-      3000,
+      3600,
     )
     assert(counts.merged > 300 && counts.rejected > 300, JSON.stringify(counts))
   })

@@ -59,11 +59,11 @@ describe('a merge of documents', () => {
     ['rejects a removal against a change', 1, _, 2, CONFLICT],
     ['tells null from absent', 1, _, null, CONFLICT],
     ['merges objects by member', { a: 1, b: 1 }, { a: 2, b: 1 }, { a: 1, c: 1 }, { a: 2, c: 1 }],
-    ['merges two new objects', _, { a: 1, n: 1 }, { b: 1, n: 1 }, { a: 1, b: 1, n: 1 }],
+    ['merges two new objects', _, { a: 1, id: 1 }, { b: 1, id: 1 }, { a: 1, b: 1, id: 1 }],
     ['rejects two objects that replace another type', null, { a: 1 }, { b: 1 }, CONFLICT],
     ['rejects three numbers even if the sides are equal', 10, 9, 9, CONFLICT],
     ['takes equal sides', 'a', 'b', 'b', 'b'],
-    ['takes equal numbers that replace another type', null, 9, 9, 9],
+    ['rejects equal numbers that replace another type', null, 9, 9, CONFLICT],
     ['rejects different strings', 'a\nb\nc', 'A\nb\nc', 'a\nb\nC', CONFLICT],
     ['rejects different types', {}, [], { a: 1 }, CONFLICT],
   ])
@@ -88,7 +88,14 @@ describe('a merge of documents', () => {
         ['a', 'm', 't'],
       ],
       ['merges two new arrays', _, ['t'], ['m'], ['m', 't']],
-      ['keeps one copy of what both added', ['a'], ['x', 'a'], ['a', 'x'], ['x', 'a']],
+      ['rejects what both added, which may be two events', ['a'], ['x', 'a'], ['a', 'x'], CONFLICT],
+      [
+        'keeps one copy of an id that both added',
+        ['a'],
+        [{ id: 1 }, 'a'],
+        ['a', { id: 1 }],
+        [{ id: 1 }, 'a'],
+      ],
       [
         'merges elements by id',
         [a, b],
@@ -125,7 +132,8 @@ describe('a merge of documents', () => {
       ['rejects repeated elements', ['a', 'a'], ['a', 'a', 't'], ['m', 'a', 'a'], CONFLICT],
       ['rejects repeated ids', [a], [a, item('a', 2)], [a, b], CONFLICT],
       ['rejects a repeated new id', [a], [a, b, item(2, 2)], [c, a], CONFLICT],
-      ['takes equal sides that are not mergeable', [1], [1, 2], [1, 2], [1, 2]],
+      ['rejects equal sides that are not mergeable', [1], [1, 2], [1, 2], CONFLICT],
+      ['takes two sides that have emptied it', [1, 1], [], [], []],
     ])
   })
 

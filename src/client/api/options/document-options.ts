@@ -1,16 +1,14 @@
 /** Patches and merge rules of documents, with their validation and wire encoding. */
 import { invalid } from '../../../base/errors.ts'
 import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
-import { coversPointer } from '../../../model/rule-order.ts'
+import { specificFirst } from '../../../model/rule-order.ts'
 import { patchField } from '../../../net/wire/patch-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { DocumentEdit } from '../../../versions/edit.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { parsePatch, PATCH_ENVELOPE } from '../../../versions/json/patch-steps.ts'
 import { parseRules } from '../../../versions/json/rules.ts'
-import { describePointer } from '../../../versions/json/text.ts'
 import { documentText, isDocument } from '../../wire/documents.ts'
-import { warnOnce } from '../warn-once.ts'
 import { flagOf, type MergeRule, type MergeRules, type WriteOptions } from './options.ts'
 
 /**
@@ -95,21 +93,9 @@ export function encodeRules(rules: MergeRules, owner?: string): wire.MergeRule.$
   }
   const pairs = Object.entries<string>(rules)
   parseRules(pairs, owner)
-  // The rules of a collection are put in order when they are stored.
-  if (owner === undefined) warnOfHiddenRules(pairs)
-  return pairs.map(([path, rule]) => ({ path, rule }))
-}
-
-function warnOfHiddenRules(pairs: readonly (readonly [path: string, rule: string])[]): void {
-  for (const [path, rule] of pairs) {
-    const [first, applied] = pairs.find(([each]) => coversPointer(each, path))!
-    if (applied === rule) continue
-    warnOnce(
-      'RINGKV_HIDDEN_RULE',
-      `RingKV: the merge rule for ${describePointer(path)} never applies, because the rule for ${describePointer(first)} matches first: list that one later`,
-      `rules hidden by ${first}`,
-    )
-  }
+  // Below cluster version 15, a shard applies the first rule that matches.
+  const encoded = pairs.map(([path, rule]) => ({ path, rule }))
+  return owner === undefined ? specificFirst(encoded) : encoded
 }
 
 export function decodeRules(

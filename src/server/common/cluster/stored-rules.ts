@@ -16,7 +16,7 @@ type Put = Extract<TransactOperation, { op: 'put' }>
 const parsed = new WeakMap<Collection, readonly PathRule[]>()
 
 /**
- * The put with the stored rules after its own, since the first match applies.
+ * The put with the stored rules after its own, which take precedence for the same path.
  * @param collections those of the put's keyspace
  */
 export function withStoredRules(put: Put, collections: readonly Collection[]): Put {

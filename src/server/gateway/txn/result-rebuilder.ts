@@ -10,6 +10,7 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type KeyRef, type OperationId, type Timestamp } from '../../../base/ids.ts'
+import { hasKeptExpiry } from '../../../shard/evaluation/kept-expiry.ts'
 import { RESPONSE_BYTES_MAX } from '../../../net/wire/response-size.ts'
 import type { TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
@@ -278,7 +279,8 @@ function rebuildWriteResults(
     if (returned === 'lost' || returned === 'absent') return undefined
     bytes += valueBytes(returned)
     if (bytes > bytesMax) return 'too-large'
-    written.push({ outcome, timestamp: at, value: returned })
+    const keptExpiry = row !== undefined && hasKeptExpiry(operation, outcome, row.expiry)
+    written.push({ outcome, timestamp: at, value: returned, ...(keptExpiry && { keptExpiry }) })
   }
   return written
 }

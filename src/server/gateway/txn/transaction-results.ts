@@ -107,7 +107,7 @@ function rowAfter(
   const asked = expiryAfter(operation, before, at)
   // A merge that has a value in spite of a past expiry has kept the stored one.
   const isKept = result.outcome === 'MERGED' && result.value !== undefined && hasPassed(asked, at)
-  const expiry = isKept ? before.expiry : asked
+  const expiry = isKept || result.keptExpiry ? before.expiry : asked
   if (hasPassed(expiry, at))
     return { ...before, timestamp: at, value: undefined, expiry: NEVER, context: NO_CONTEXT }
   return { key, timestamp: at, value, expiry, author: '', context: NO_CONTEXT }

@@ -1,0 +1,280 @@
+/**
+ * Merges against what their writers meant (intent.ts), for all small values. A merge must carry out
+ * both intents or be a conflict, and those of the last section must succeed.
+ */
+import assert from 'node:assert/strict'
+import { NEWEST_RULES, rulesOf, type EvaluationRules } from '../../src/versions/evaluation-rules.ts'
+import { parseRules } from '../../src/versions/json/rules.ts'
+import { mergeValues } from '../../src/versions/merge.ts'
+import type { Value } from '../../src/versions/value.ts'
+import {
+  assigning,
+  intentsOf,
+  listsOf,
+  outcomesOf,
+  REMOVE,
+  simplest,
+  type Element,
+  type Intent,
+} from './intent.ts'
+import { dataIn, doc } from './json/support.ts'
+import { int, list, text } from './support.ts'
+
+type List = readonly Element[]
+
+/** How a list is stored. */
+interface Form {
+  readonly encode: (elements: List) => Value
+  readonly decode: (value: Value) => List
+  readonly rules?: Record<string, string>
+}
+
+const FORMS = {
+  list: {
+    encode: (elements) => list(...elements),
+    decode: ({ value }) => (value as readonly Value[]).map((each) => each.value as Element),
+  },
+  array: { encode: (f) => doc({ f }), decode: (value) => dataIn(value).f },
+  'array with the rule list': {
+    encode: (f) => doc({ f }),
+    decode: (value) => dataIn(value).f,
+    rules: { '/f': 'list' },
+  },
+  'array of objects': {
+    encode: (elements) => doc(elements.map((name) => ({ name }))),
+    decode: (value) => dataIn(value).map(({ name }: { name: Element }) => name),
+  },
+  text: {
+    encode: (elements) => text([...elements, ''].join('\n')),
+    decode: ({ value }) => (value as string).split('\n').slice(0, -1),
+  },
+} satisfies Record<string, Form>
+
+/** The rules of release 0.15. */
+const OLDER = rulesOf(10)
+
+function merge(
+  [base, theirs, mine]: readonly (Value | undefined)[],
+  { rules = {}, relative = false, evaluation = NEWEST_RULES } = {},
+): Value | undefined {
+  const result = mergeValues(base, theirs, mine, {
+    text: true,
+    mineIsHigher: true,
+    mergesCreations: true,
+    valueByteLimit: Infinity,
+    paths: parseRules(Object.entries(rules)),
+    relative,
+    evaluation,
+  })
+  return result.kind === 'merged' ? result.value : undefined
+}
+
+interface Tally {
+  merged: number
+  /** Pairs whose intents are compatible, and which were rejected all the same. */
+  readonly refused: string[]
+  readonly wrong: string[]
+}
+
+/** Merges the values of every pair of intents of each base. */
+function tally(
+  { encode, decode, rules = {} }: Form,
+  bases: readonly List[],
+  pairsOf: (base: List) => (readonly [Intent, Intent])[],
+  evaluation: EvaluationRules = NEWEST_RULES,
+): Tally {
+  const found: Tally = { merged: 0, refused: [], wrong: [] }
+  for (const base of bases) {
+    const results = new Map<string, string | undefined>()
+    for (const [theirs, mine] of pairsOf(base)) {
+      const lists = [base, theirs.value, mine.value]
+      const name = lists.join(' | ')
+      if (!results.has(name)) {
+        const value = merge(lists.map(encode), { rules, evaluation })
+        results.set(name, value && decode(value).join())
+      }
+      const result = results.get(name)
+      const allowed = outcomesOf(base, theirs, mine)
+      if (result === undefined) found.refused.push(...(allowed.length > 0 ? [name] : []))
+      else if (allowed.includes(result)) found.merged++
+      else found.wrong.push(`${name} gives ${result}`)
+    }
+  }
+  return found
+}
+
+const pairs = <A, B>(some: readonly A[], others: readonly B[]): (readonly [A, B])[] =>
+  some.flatMap((one) => others.map((other) => [one, other] as const))
+const allPairs = <Item>(items: readonly Item[]) => pairs(items, items)
+const upTo = (alphabet: List, length: number): List[] =>
+  Array.from({ length: length + 1 }, (_, each) => listsOf(alphabet, each)).flat()
+const timesIn = (elements: List, element: Element): number =>
+  elements.filter((each) => each === element).length
+
+/** Whether the value starts with the whole base, although the intent did more than append. */
+function looksLikeAppend(base: List, { value, inserted, operations }: Intent): boolean {
+  return base.every((element, at) => value[at] === element) && inserted.at(-1)!.length < operations
+}
+
+/** Whether it takes a value from its only place in the base to another, as a move does. */
+function looksLikeMove(base: List, { changes, inserted }: Intent): boolean {
+  const written = [...changes, ...inserted.flat()]
+  return base.some(
+    (element, at) =>
+      changes[at] !== undefined && written.includes(element) && timesIn(base, element) === 1,
+  )
+}
+
+describe('a merge carries out both intents or is a conflict', () => {
+  const assignments = (alphabet: List) => (base: List) =>
+    allPairs(listsOf(alphabet, base.length).map((value) => assigning(base, value)))
+  const areDisjoint = ([one, other]: readonly [Intent, Intent]): boolean =>
+    one.changes.every((change, at) => change === undefined || other.changes[at] === undefined)
+
+  it('for any assignments to five positions with two values, which 0.15 got wrong', () => {
+    const bases = listsOf([0, 8], 5).slice(0, 16)
+    const { merged, wrong } = tally(FORMS.list, bases, assignments([0, 8]))
+    assert.deepEqual(wrong, [])
+    assert.ok(merged > 1000, `${merged} merged`)
+    const older = tally(FORMS.list, bases.slice(0, 1), assignments([0, 8]), OLDER)
+    assert.ok(older.wrong.includes('0,0,0,0,0 | 0,8,0,0,0 | 8,0,0,8,0 gives 8,0,8,8,0'))
+  })
+
+  for (const [name, form] of Object.entries(FORMS)) {
+    it(`for assignments to different positions of ${name}`, () => {
+      const bases = [...listsOf([1, 2, 3], 3).slice(0, 9), [1, 1, 2, 1], [1, 2, 3, 1]]
+      const disjoint = (base: List) => assignments([1, 2, 3])(base).filter(areDisjoint)
+      assert.deepEqual(tally(form, bases, disjoint).wrong, [])
+    })
+
+    // As in diff3, equal changes of a line are one change.
+    if (form === FORMS.text) continue
+
+    it(`for up to two operations on each side of ${name}`, () => {
+      const bases = upTo(['a', 'b'], form === FORMS.list ? 3 : 2).filter(([it]) => it !== 'b')
+      const { merged, wrong } = tally(form, bases, (base) =>
+        allPairs(
+          simplest(intentsOf(base, ['a', 'b', 'c'], 2)).filter(
+            (intent) => !looksLikeAppend(base, intent) && !looksLikeMove(base, intent),
+          ),
+        ),
+      )
+      assert.deepEqual(wrong, [])
+      assert.ok(merged > 200, `${merged} merged`)
+    })
+  }
+
+  it('for an insertion beside an equal element, unless the other side uses a queue', () => {
+    const { wrong } = tally(FORMS.list, upTo(['a', 'b'], 4), (base) => {
+      const intents = intentsOf(base, ['a', 'b', 'c'], 1)
+      const isAppend = ({ value }: Intent) => base.every((element, at) => value[at] === element)
+      return allPairs(intents).filter((pair) => !pair.every(isAppend))
+    })
+    assert.deepEqual(wrong, [])
+  })
+
+  it('for an insertion that repeats a block which the other side removes', () => {
+    assert.equal(merge([list(1, 2, 3), list(3), list(1, 2, 1, 2, 3)]), undefined)
+  })
+
+  it('for equal changes of a document that 0.15 counted once', () => {
+    for (const [base, side] of [
+      [{ payments: [] }, { payments: [{ cents: 500 }] }],
+      [{ orders: ['jam'] }, { orders: ['jam', 'tea'] }],
+      [{ stock: [10, 10] }, { stock: [9, 10] }],
+      [{ items: [{ qty: 1 }] }, { items: [{ qty: 2 }] }],
+      [{}, { votes: 1 }],
+    ]) {
+      const values = [base, side, side].map(doc)
+      assert.equal(merge(values), undefined)
+      assert.deepEqual(merge(values, { evaluation: OLDER }), doc(side))
+    }
+  })
+
+  it('for assignments and increments of an integer', () => {
+    for (const [base, [stored, by]] of pairs([0, 10], allPairs([-1, 0, 1, 2]))) {
+      const values = [base, base + stored, base + by].map(int)
+      assert.deepEqual(merge(values, { relative: true }), int(base + stored + by))
+      assert.deepEqual(merge(values, { rules: { '': 'counter' } }), int(base + stored + by))
+      const assigned = stored === 0 ? values[2] : by === 0 ? values[1] : undefined
+      assert.deepEqual(merge(values), assigned)
+      assert.deepEqual(merge(values, { evaluation: OLDER }), int(base + stored + by))
+    }
+    const created = [undefined, int(2), int(2)]
+    assert.deepEqual(merge(created, { relative: true }), int(4))
+    assert.equal(merge(created), undefined)
+    assert.equal(merge(created, { relative: true, evaluation: OLDER }), undefined)
+  })
+
+  it('for counts in any place of a document, whether or not the base has them', () => {
+    const places: ((count: number | null | undefined) => unknown)[] = [
+      (n) => ({ n }),
+      (n) => ({ stats: n === undefined || n === null ? n : { n } }),
+      (n) => ({ stats: n === undefined || n === null ? 'none' : { n } }),
+      (n) => ({ slots: [n ?? 0, 10] }),
+      (n) => ({ items: [{ name: 'tea', n }] }),
+      (n) => ({ items: n === undefined ? [] : [{ id: 7, n }] }),
+    ]
+    for (const [place, base] of pairs(places, [undefined, null, 10])) {
+      for (const [one, other] of allPairs([1, 2])) {
+        const start = base ?? 0
+        const values = [base, start + one, start + other].map((n) => doc(place(n)))
+        assert.equal(merge(values), undefined, values.map(({ value }) => value).join(' | '))
+      }
+    }
+  })
+})
+
+describe('a merge succeeds', () => {
+  for (const [name, form] of Object.entries(FORMS)) {
+    if (form === FORMS.text) continue
+
+    it(`for one operation on each side of ${name} with distinct elements`, () => {
+      const { merged, refused, wrong } = tally(form, [[], ['a'], ['a', 'b', 'c']], (base) =>
+        pairs(intentsOf(base, ['x'], 1), intentsOf(base, ['y'], 1)),
+      )
+      assert.deepEqual([refused, wrong], [[], []])
+      assert.ok(merged > 100, `${merged} merged`)
+    })
+  }
+
+  it('for appends to a queue with equal elements, also while its front is removed', () => {
+    const isAppend = ({ inserted, operations }: Intent) => inserted.at(-1)!.length === operations
+    const isPop = ({ changes, operations }: Intent) =>
+      changes.slice(0, operations).filter((change) => change === REMOVE).length === operations
+    for (const form of [FORMS.list, FORMS['array with the rule list']]) {
+      const { merged, refused, wrong } = tally(form, upTo(['a', 'b'], 3), (base) => {
+        const intents = intentsOf(base, ['a', 'b'], 2)
+        const appends = intents.filter(isAppend)
+        return [...pairs([...appends, ...intents.filter(isPop)], appends)]
+      })
+      assert.deepEqual([refused, wrong], [[], []])
+      assert.ok(merged > 900, `${merged} merged`)
+    }
+  })
+
+  it('for a long queue of equal elements', () => {
+    const jobs = (count: number): Value => list(...Array<string>(count).fill('job'))
+    assert.deepEqual(
+      (merge([jobs(20_000), jobs(15_000), jobs(23_000)])!.value as readonly Value[]).length,
+      18_000,
+    )
+  })
+
+  it('for changes of different fields, and for elements that both sides create with one id', () => {
+    const states = [undefined, null, 1, 2, 'x', [1, 1], { n: 1 }]
+    for (const [[a, b], [newA, newB]] of allPairs(allPairs(states))) {
+      const values = [
+        { a, b },
+        { a: newA, b },
+        { a, b: newB },
+      ].map(doc)
+      assert.deepEqual(merge(values), doc({ a: newA, b: newB }))
+    }
+    const created = [[], [{ sku: 7, a: 1 }], [{ sku: 7, b: 1 }]].map((f) => doc({ id: 1, f }))
+    assert.deepEqual(
+      merge([undefined, ...created.slice(1)], { rules: { '/f': 'key:sku' } }),
+      doc({ id: 1, f: [{ sku: 7, a: 1, b: 1 }] }),
+    )
+  })
+})
