@@ -38,11 +38,12 @@ describe('backup and restore', () => {
     })
 
     it('continues if an export reaches a node that has not learned of a new keyspace', async () => {
-      await rig.wait(rig.kvctl().create())
+      // A process retries only once it has reached the cluster, and its next call may go to node 3.
+      const kvctl = rig.kvctl()
+      await rig.wait(kvctl.create())
       rig.cluster.network.isolate(nodeId(3))
       await pass(10_000)
       await rig.admin('CreateKeyspace', { name: 'new' })
-      const kvctl = rig.kvctl()
       await rig.wait(kvctl.increment({ workers: 16 }))
       assert.deepEqual(kvctl.notices, [])
       assert.equal((await intervals()).length, 1)

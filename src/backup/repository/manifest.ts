@@ -4,7 +4,9 @@
  */
 import { z } from 'zod'
 import { FIELD_TYPES, type CollectionSpec } from '../../model/collections.ts'
-import type { Key } from '../../base/ids.ts'
+import { FEATURES } from '../../base/features.ts'
+import { keyspaceId, type Key } from '../../base/ids.ts'
+import { companionOf } from '../../model/receipts.ts'
 import { RowTally, type RowTotals } from '../../versions/row-block.ts'
 import { DATA_FILE, type Span } from './paths.ts'
 
@@ -22,6 +24,7 @@ export const FILE = z.object({
   totals: TOTALS,
 })
 
+/** The receipts of a keyspace are a set under the id of its companion, unless there are none. */
 const ROW_SET = z.object({ keyspace: COUNT, totals: TOTALS, files: z.array(FILE) })
 
 /** The cluster validates the contents when they are restored. */
@@ -108,6 +111,12 @@ export type DataFile = z.infer<typeof FILE>
 export type RowSet = z.infer<typeof ROW_SET>
 export type Keyspace = z.infer<typeof KEYSPACE>
 export type ClusterState = z.infer<typeof CLUSTER_STATE>
+
+/** The ids under which a cluster of this version has the rows of a keyspace, and its receipts. */
+export function withCompanion(keyspace: number, clusterVersion = 0): number[] {
+  const hasReceipts = clusterVersion >= FEATURES.offlineReceipts.since
+  return hasReceipts ? [keyspace, companionOf(keyspaceId(keyspace))] : [keyspace]
+}
 
 export function rowSetOf(keyspace: number, files: readonly DataFile[]): RowSet {
   return { keyspace, totals: totalsOf(files), files: [...files] }

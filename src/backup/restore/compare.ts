@@ -6,11 +6,11 @@ import type { RowTotals } from '../../versions/row-block.ts'
 import { ScanDigest } from '../../versions/scan-digest.ts'
 import { BackupError, isBackupError } from '../errors.ts'
 import { Catalog } from '../repository/catalog.ts'
-import { totalsOf, type Keyspace } from '../repository/manifest.ts'
+import { totalsOf, withCompanion, type Keyspace } from '../repository/manifest.ts'
 import { checkCluster, isSelected } from '../repository/scope.ts'
 import { ChangeIndex } from './change-index.ts'
 import { blocksOf, isWithin, type LoadContext } from './load-keyspace.ts'
-import { findMoment, type KeyspaceSource } from './moment.ts'
+import { findMoment, type KeyspaceSource, type RowSource } from './moment.ts'
 
 /** A running backup can merge the segments of a moment once per level. */
 const READ_ATTEMPTS = 4
@@ -31,7 +31,8 @@ export interface Comparison {
 /** @param time undefined = the newest restorable moment */
 export async function compareWithCluster(context: Context, time?: number): Promise<Comparison> {
   const { repository, client, progress } = context
-  checkCluster(repository, (await client.metadata()).clusterId)
+  const { clusterId, clusterVersion } = await client.metadata()
+  checkCluster(repository, clusterId)
   const { at, sources } = findMoment(await Catalog.load(repository), time, undefined)
   const all = [...(await selectedAt(context, at)), ...sources.map(({ keyspace }) => keyspace)]
   if (all.length === 0) {
@@ -41,15 +42,25 @@ export async function compareWithCluster(context: Context, time?: number): Promi
   const scanned = []
   for (const keyspace of new Map(all.map((it) => [it.id, it])).values()) {
     progress.step = `scanning ${keyspace.name}`
-    scanned.push({ ...keyspace, cluster: await clusterDigest(client, keyspace, at) })
+    for (const id of withCompanion(keyspace.id, clusterVersion)) {
+      const cluster = await clusterDigest(client, { ...keyspace, id }, at)
+      scanned.push({ ...keyspace, areReceipts: id !== keyspace.id, cluster })
+    }
   }
   const keyspaces = []
-  for (const { id, name, cluster } of scanned) {
+  for (const { id, name, areReceipts, cluster } of scanned) {
     progress.step = `comparing ${name}`
     const source = sources.find(({ keyspace }) => keyspace.id === id)
-    const stored = source === undefined ? null : await repositoryDigest(context, source, at)
+    const stored =
+      source === undefined ? null : await repositoryDigest(context, source, areReceipts, at)
+    if (areReceipts && cluster.rows === 0 && !stored?.rows) continue
     const matches = stored?.rows === cluster.rows && stored.checksum === cluster.checksum
-    keyspaces.push({ name, repository: stored, cluster, matches })
+    keyspaces.push({
+      name: areReceipts ? `${name} (receipts)` : name,
+      repository: stored,
+      cluster,
+      matches,
+    })
   }
   return { at, keyspaces }
 }
@@ -89,11 +100,12 @@ async function clusterDigest(
 async function repositoryDigest(
   context: Context,
   first: KeyspaceSource,
+  areReceipts: boolean,
   at: number,
 ): Promise<RowTotals> {
   for (let attempt = 1, source = first; ; attempt++) {
     try {
-      return await digestOf(context, source, at)
+      return await digestOf(context, areReceipts ? source.receipts : source, at)
     } catch (error) {
       if (!isBackupError(error, 'missing') || attempt === READ_ATTEMPTS) throw error
       const catalog = await Catalog.load(context.repository)
@@ -104,7 +116,7 @@ async function repositoryDigest(
 
 async function digestOf(
   context: Context,
-  { copy, changes }: KeyspaceSource,
+  { copy, changes }: RowSource,
   at: number,
 ): Promise<RowTotals> {
   const digest = new ScanDigest()

@@ -1,14 +1,17 @@
 /**
  * Loads one keyspace into a hidden one. The changes are indexed first. Then the newest change of
- * each key is sent, and last the rows of the copy whose keys have not changed.
+ * each key is sent, and last the rows of the copy whose keys have not changed. The receipts of
+ * offline edits go before all that, in the same way but without checkpoints.
  *
  * The checkpoint is stored with the hidden keyspace, since the repository may be read-only. It
  * locates the changes by time and not by file, because segments are merged in the meantime.
  */
 import { z } from 'zod'
 import { MalformedBytes } from '../../base/bytes.ts'
+import { keyspaceId } from '../../base/ids.ts'
+import { companionOf } from '../../model/receipts.ts'
 import type { ImportInfo } from '../../client/api/admin/backup-client.ts'
-import { RowCursor, RowTally } from '../../versions/row-block.ts'
+import { RowCursor, RowTally, type RowTotals } from '../../versions/row-block.ts'
 import type { Version } from '../../versions/version.ts'
 import { type TransferContext } from '../cluster.ts'
 import { damagedFile } from '../errors.ts'
@@ -17,7 +20,7 @@ import { directoryOf } from '../repository/paths.ts'
 import { readRows } from '../repository/row-files.ts'
 import { checkInterrupted } from '../runtime.ts'
 import { ChangeIndex } from './change-index.ts'
-import type { Changes, Files, KeyspaceSource } from './moment.ts'
+import type { Changes, Files, KeyspaceSource, RowSource } from './moment.ts'
 import { RowSender } from './row-sender.ts'
 
 const CHECKPOINT = z.object({
@@ -31,6 +34,8 @@ const CHECKPOINT = z.object({
   /** The rows sent, and how many of them have expired since the restored moment. */
   totals: TOTALS,
   expired: z.int(),
+  /** Set once the receipts have been sent. */
+  receipts: TOTALS.optional(),
 })
 
 export type Checkpoint = z.infer<typeof CHECKPOINT>
@@ -44,6 +49,10 @@ export interface LoadContext extends TransferContext {
   readonly largest: { keyBytes: number; valueBytes: number }
 }
 
+interface Destination extends Pick<ImportInfo, 'keyspace' | 'asOf'> {
+  readonly save?: (checkpoint: Checkpoint) => Promise<unknown>
+}
+
 /** Returns the final checkpoint, whose totals are what the hidden keyspace must hold. */
 export async function loadKeyspace(
   context: LoadContext,
@@ -53,16 +62,49 @@ export async function loadKeyspace(
   const saved = parseCheckpoint(target.note)
   if (saved?.isComplete === true) return saved
   const start = saved?.copyAt === source.copy.at ? saved : firstCheckpoint(source)
+  const receipts = start.receipts ?? (await loadReceipts(context, source, target))
+  const save = (checkpoint: Checkpoint): Promise<unknown> =>
+    context.client.call('NoteImport', {
+      keyspace: target.keyspace,
+      note: JSON.stringify(checkpoint),
+    })
+  return loadRows(
+    context,
+    source.keyspace.name,
+    source,
+    { keyspace: target.keyspace, asOf: target.asOf, save },
+    { ...start, receipts },
+  )
+}
+
+/** Receipts count neither toward the progress nor as large keys. */
+async function loadReceipts(
+  context: LoadContext,
+  { receipts }: KeyspaceSource,
+  { keyspace, asOf }: ImportInfo,
+): Promise<RowTotals> {
+  const own = { ...context, progress: { step: '', rows: 0 }, largest: { ...context.largest } }
+  const target = { keyspace: companionOf(keyspaceId(keyspace)), asOf }
+  return (await loadRows(own, 'receipts', receipts, target, firstCheckpoint(receipts))).totals
+}
+
+async function loadRows(
+  context: LoadContext,
+  name: string,
+  source: RowSource,
+  target: Destination,
+  start: Checkpoint,
+): Promise<Checkpoint> {
   const index = new ChangeIndex(totalsOf(source.changes.flatMap(({ files }) => files)).rows)
   const load = new Load(context, target, start)
   try {
-    context.progress.step = `indexing ${source.keyspace.name}`
+    context.progress.step = `indexing ${name}`
     for (const changes of source.changes) {
       for await (const rows of blocksOf(context, changes)) {
         while (rows.next()) if (isWithin(changes, rows)) index.add(rows.key, rows.timestamp)
       }
     }
-    context.progress.step = `loading ${source.keyspace.name}`
+    context.progress.step = `loading ${name}`
     for (const changes of source.changes) {
       const unsent = { ...changes, after: Math.max(changes.after, start.changesUpTo) }
       if (unsent.after >= unsent.upTo) load.skip(changes)
@@ -91,13 +133,13 @@ export async function loadKeyspace(
 class Load {
   readonly sender: RowSender
   private readonly context: LoadContext
-  private readonly target: ImportInfo
+  private readonly target: Destination
   private readonly tally = new RowTally()
   private checkpoint: Checkpoint
   private savedBytes: number
   private expired: number
 
-  constructor(context: LoadContext, target: ImportInfo, start: Checkpoint) {
+  constructor(context: LoadContext, target: Destination, start: Checkpoint) {
     this.sender = new RowSender(context.client, target.keyspace, context.workers, context.rate)
     this.context = context
     this.target = target
@@ -135,15 +177,12 @@ class Load {
 
   /** Records a position, and saves it if enough has been sent since the last one. */
   async reach(position: Partial<Checkpoint>): Promise<Checkpoint> {
-    const { client, checkpointBytes } = this.context
+    const { checkpointBytes } = this.context
     const { totals } = this.tally
     this.checkpoint = { ...this.checkpoint, ...position, totals, expired: this.expired }
     if (this.checkpoint.isComplete || totals.bytes - this.savedBytes >= checkpointBytes) {
       await this.sender.flush()
-      await client.call('NoteImport', {
-        keyspace: this.target.keyspace,
-        note: JSON.stringify(this.checkpoint),
-      })
+      await this.target.save?.(this.checkpoint)
       this.savedBytes = totals.bytes
     }
     return this.checkpoint
@@ -206,7 +245,7 @@ export function isWithin({ after, upTo }: Changes, { timestamp }: RowCursor): bo
   return timestamp > after && timestamp <= upTo
 }
 
-function firstCheckpoint({ copy }: KeyspaceSource): Checkpoint {
+function firstCheckpoint({ copy }: RowSource): Checkpoint {
   const { totals } = new RowTally()
   return { copyAt: copy.at, changesUpTo: 0, files: 0, isComplete: false, totals, expired: 0 }
 }

@@ -1,5 +1,7 @@
 /** Finds the metadata and the data files that make up one moment of a repository. */
 import type { BackupRevocation } from '../../model/backup-metadata.ts'
+import { keyspaceId } from '../../base/ids.ts'
+import { companionOf } from '../../model/receipts.ts'
 import { describeTime } from '../../versions/describe.ts'
 import { BackupError, damagedFile } from '../errors.ts'
 import type { Catalog } from '../repository/catalog.ts'
@@ -28,11 +30,15 @@ export interface Changes extends Files {
   readonly upTo: number
 }
 
-/** A keyspace at a moment: a copy of its rows, and the changes since. */
-export interface KeyspaceSource {
-  readonly keyspace: Keyspace
+/** Rows at a moment: a copy, and the changes since. */
+export interface RowSource {
   readonly copy: Files & { readonly at: number }
   readonly changes: readonly Changes[]
+}
+
+export interface KeyspaceSource extends RowSource {
+  readonly keyspace: Keyspace
+  readonly receipts: RowSource
 }
 
 export interface Moment {
@@ -70,7 +76,8 @@ export function findMoment(
   const damaged = new Set(catalog.entries.flatMap(({ damage }) => damage.map(({ path }) => path)))
   const isDamaged = ({ span, files }: Files) =>
     files.some(({ name }) => damaged.has(directoryOf(span) + name))
-  if (sources.some(({ copy, changes }) => [copy, ...changes].some(isDamaged))) throw failure()
+  const parts = sources.flatMap((source) => [source, source.receipts])
+  if (parts.some(({ copy, changes }) => [copy, ...changes].some(isDamaged))) throw failure()
   return {
     at: time,
     sources,
@@ -81,7 +88,7 @@ export function findMoment(
   }
 }
 
-export function filesOfSource({ copy, changes }: KeyspaceSource): DataFile[] {
+export function filesOfSource({ copy, changes }: RowSource): DataFile[] {
   return [copy, ...changes].flatMap(({ files }) => files)
 }
 
@@ -120,12 +127,16 @@ function sourceOf(chain: readonly Manifest[], keyspace: Keyspace, at: number): K
       `keyspace ${keyspace.name} has no rows`,
     )
   }
-  const changes = chain.slice(1).flatMap((span, index) => {
-    const [after, upTo] = [Math.max(chain[index]!.to, copy.at), Math.min(span.to, at)]
-    const set = span.changes.find((it) => it.keyspace === keyspace.id)
-    return set === undefined || upTo <= after ? [] : [{ span, files: set.files, after, upTo }]
-  })
-  return { keyspace, copy, changes }
+  const changesOf = (id: number): Changes[] =>
+    chain.slice(1).flatMap((span, index) => {
+      const [after, upTo] = [Math.max(chain[index]!.to, copy.at), Math.min(span.to, at)]
+      const set = span.changes.find((it) => it.keyspace === id)
+      return set === undefined || upTo <= after ? [] : [{ span, files: set.files, after, upTo }]
+    })
+  const companion = companionOf(keyspaceId(keyspace.id))
+  const copied = copy.span.copies.find((set) => set.keyspace === companion && set.at === copy.at)
+  const receipts = { copy: { ...copy, files: copied?.files ?? [] }, changes: changesOf(companion) }
+  return { keyspace, copy, changes: changesOf(keyspace.id), receipts }
 }
 
 function notRestorable(catalog: Catalog, problem: string): BackupError {

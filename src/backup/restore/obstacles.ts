@@ -1,8 +1,10 @@
 /** Finds what prevents a planned restore, and what the operator should know before it starts. */
+import { FEATURES } from '../../base/features.ts'
 import type { ClusterFacts } from '../../client/api/admin/backup-client.ts'
 import { describeTime } from '../../versions/describe.ts'
 import { storedBytesOf } from '../repository/manifest.ts'
 import type { Import } from './imports.ts'
+import { filesOfSource } from './moment.ts'
 import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan-types.ts'
 
 /** All cluster versions up to this one have the same value types. */
@@ -39,6 +41,13 @@ export function obstaclesOf(
   }
   if (keyspaces.length === 0)
     obstacles.push('the repository has no keyspace at this moment; choose an earlier one with --at')
+  const { since } = FEATURES.offlineReceipts
+  const hasReceipts = keyspaces.some(({ source }) => filesOfSource(source.receipts).length > 0)
+  if (hasReceipts && facts.clusterVersion < since) {
+    obstacles.push(
+      `the backup has receipts of offline edits, which need cluster version ${since}; upgrade the cluster first`,
+    )
+  }
   // The stored size is a lower bound: superseded versions aside, the nodes compress no better.
   const leastBytes = keyspaces
     .filter(({ isResumed }) => !isResumed)

@@ -1,5 +1,7 @@
 /** Executes a restore plan. Nothing becomes visible until every keyspace is loaded and verified. */
 import { hasCode } from '../../base/errors.ts'
+import { keyspaceId } from '../../base/ids.ts'
+import { companionOf } from '../../model/receipts.ts'
 import type { BackupAccess } from '../../model/backup-metadata.ts'
 import type { ImportInfo } from '../../client/api/admin/backup-client.ts'
 import type { RowTotals } from '../../versions/row-block.ts'
@@ -105,15 +107,22 @@ async function restoreHidden(
   const { client, progress } = context
   const { hidden, loaded } = await load(context, plan, planned)
   progress.step = `verifying ${planned.name}`
-  const { totals, finishedAt } = await client.finishImport(hidden.keyspace)
-  if (totals.rows !== loaded.totals.rows || totals.checksum !== loaded.totals.checksum) {
+  const finish = async (keyspace: number, sent: RowTotals, what: string): Promise<number> => {
+    const { totals, finishedAt } = await client.finishImport(keyspace)
+    if (totals.rows === sent.rows && totals.checksum === sent.checksum) return finishedAt
     await client.call('AbortImport', { keyspace: hidden.keyspace })
     throw new BackupError(
       'mismatch',
-      `the cluster stored ${describe(totals)} for keyspace ${planned.name}, but the repository has ${describe(loaded.totals)}; the rows were discarded`,
+      `the cluster stored ${describe(totals)} for ${what} ${planned.name}, but the repository has ${describe(sent)}; the rows were discarded`,
     )
   }
-  return { ...planned, totals, expired: loaded.expired, keyspace: hidden.keyspace, finishedAt }
+  const { totals, expired, receipts } = loaded
+  let finishedAt = await finish(hidden.keyspace, totals, 'keyspace')
+  if (receipts !== undefined && receipts.rows > 0) {
+    const companion = companionOf(keyspaceId(hidden.keyspace))
+    finishedAt = Math.max(finishedAt, await finish(companion, receipts, 'the receipts of keyspace'))
+  }
+  return { ...planned, totals, expired, keyspace: hidden.keyspace, finishedAt }
 }
 
 async function load(

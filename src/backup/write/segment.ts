@@ -7,6 +7,7 @@ import {
 } from '../../model/backup-metadata.ts'
 import {
   rowSetOf,
+  withCompanion,
   withoutRepeats,
   type DataFile,
   type Keyspace,
@@ -60,11 +61,15 @@ export async function writeSegment(
       })
       return rowSetOf(what.keyspace, written.slice(first))
     }
-    for (const { keyspace, at, isEmpty } of history.added) {
-      copies.push({ ...(isEmpty ? rowSetOf(keyspace, []) : await save({ keyspace, at })), at })
+    for (const { keyspace: id, at, isEmpty } of history.added) {
+      for (const keyspace of withCompanion(id, current.clusterVersion)) {
+        const copy = isEmpty ? rowSetOf(keyspace, []) : await save({ keyspace, at })
+        if (keyspace === id || copy.files.length > 0) copies.push({ ...copy, at })
+      }
     }
-    for (const [keyspace, { from: after, to: at }] of history.spans) {
-      if (at > after) changes.push(await save({ keyspace, after, at }))
+    for (const [id, { from: after, to: at }] of history.spans) {
+      for (const keyspace of withCompanion(id, current.clusterVersion))
+        if (at > after) changes.push(await save({ keyspace, after, at }))
     }
     await checkLineage(context, previous.lineage)
   })

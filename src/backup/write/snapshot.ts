@@ -5,7 +5,14 @@
 import { z } from 'zod'
 import { isBackupError } from '../errors.ts'
 import type { Entry } from '../repository/catalog.ts'
-import { FILE, MANIFEST_SCHEMA, rowSetOf, totalsOf, type Manifest } from '../repository/manifest.ts'
+import {
+  FILE,
+  MANIFEST_SCHEMA,
+  rowSetOf,
+  totalsOf,
+  withCompanion,
+  type Manifest,
+} from '../repository/manifest.ts'
 import { DATA_FILE, directoryOf, MANIFEST, padded } from '../repository/paths.ts'
 import type { Repository } from '../repository/repository.ts'
 import { commit, writeOnce } from './commit.ts'
@@ -66,7 +73,10 @@ export async function finishSnapshot(
   const checkpoints = [...started.checkpoints]
   const copies: Manifest['copies'] = []
   context.progress.rows = totalsOf(checkpoints.map(({ file }) => file)).rows
-  for (const { id: keyspace, name } of plan.keyspaces[0]!.list) {
+  const parts = plan.keyspaces[0]!.list.flatMap(({ id, name }) =>
+    withCompanion(id, plan.clusterVersion).map((keyspace) => ({ id, name, keyspace })),
+  )
+  for (const { id, name, keyspace } of parts) {
     context.progress.step = `snapshot of ${name}`
     const saved = () => checkpoints.filter((checkpoint) => checkpoint.keyspace === keyspace)
     await exportRows(context, {
@@ -81,7 +91,8 @@ export async function finishSnapshot(
       },
     })
     const files = saved().map(({ file }) => file)
-    copies.push({ ...rowSetOf(keyspace, files), at: plan.to })
+    if (keyspace === id || files.length > 0)
+      copies.push({ ...rowSetOf(keyspace, files), at: plan.to })
   }
   await checkLineage(context, plan.lineage)
   return commit(context, { ...plan, copies })

@@ -77,7 +77,7 @@ export const BACKUP_REPOSITORY: MutantGroup = {
       name: 'restore-publishes-wrong-rows',
       rule: "a restored keyspace becomes visible only if its checksum equals the repository's",
       where: 'src/backup/restore/restore.ts',
-      find: ' || totals.checksum !== loaded.totals.checksum',
+      find: ' && totals.checksum === sent.checksum',
       put: '',
       caughtBy: { tests: [BACKUP] },
     },

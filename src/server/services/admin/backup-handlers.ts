@@ -1,6 +1,8 @@
 /** The handlers of the Admin service for backup and restore. */
 import { RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
+import { keyspaceId } from '../../../base/ids.ts'
+import { ownerOf } from '../../../model/receipts.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { digestRows } from '../backup/digest-rows.ts'
 import { exportRows } from '../backup/export-rows.ts'
@@ -41,7 +43,7 @@ export function backupMethods(node: Node) {
   ): Handle<In> =>
     gated(async (request, timeoutMs) => {
       const calls = new ShardCalls(requests.router, timeoutMs * SHARD_TIME_SHARE)
-      await awaitKeyspace(node, request.keyspace)
+      await awaitKeyspace(node, ownerOf(keyspaceId(request.keyspace)))
       return handle(calls, request)
     })
   const onNode = <In>(handle: (node: Node, request: In) => Promise<object>): Handle<In> =>

@@ -4,10 +4,12 @@
  */
 import { ByteWriter, MalformedBytes } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { keyText } from '../../../base/ids.ts'
+import { keyText, type Key } from '../../../base/ids.ts'
 import { truncated } from '../../../base/text.ts'
+import { WRITER_BYTES } from '../../../model/receipts.ts'
 import { settingsProblem } from '../../../placement/state/settings.ts'
 import { actorProblem, storeActor } from '../../../versions/actor.ts'
+import { readReceipt } from '../../../versions/receipt.ts'
 import { BLOCK_BYTES_MAX, RowCursor } from '../../../versions/row-block.ts'
 import { isWellFormedValue } from '../../../versions/value-codec.ts'
 import { greatestCounter } from '../../../versions/vector-clock.ts'
@@ -31,21 +33,22 @@ const scratch = new ByteWriter(4096)
  * @param asOf the restored moment, at which every row must be live
  * @throws RingKvError INVALID_ARGUMENT, KEY_INVALID
  */
-export function checkBlock(block: Uint8Array, asOf: number): void {
+export function checkBlock(block: Uint8Array, asOf: number, areReceipts = false): void {
   if (block.length > BLOCK_BYTES_MAX) {
     throw invalid(`a block has at most ${BLOCK_BYTES_MAX} bytes, this one has ${block.length}`)
   }
   const row = new RowCursor(block)
   try {
-    while (row.next()) checkRow(row, asOf)
+    while (row.next()) checkRow(row, asOf, areReceipts)
   } catch (error) {
     if (!(error instanceof MalformedBytes)) throw error
     throw invalid(`the row at offset ${row.start} of the block is malformed: ${error.message}`)
   }
 }
 
-function checkRow(row: RowCursor, asOf: number): void {
-  const { key } = row
+function checkRow(row: RowCursor, asOf: number, isReceipt: boolean): void {
+  const key = (isReceipt ? row.key.slice(WRITER_BYTES) : row.key) as Key
+  if (key === '') throw new MalformedBytes('a receipt has no key')
   const name = (): string => `key "${truncated(keyText(key), KEY_CHARS_MAX)}"`
   if (settingsProblem({ keyBytes: key.length }) !== undefined) {
     throw new RingKvError(
@@ -61,6 +64,7 @@ function checkRow(row: RowCursor, asOf: number): void {
   if (version.recreatedAt !== undefined || version.pruned !== undefined) {
     throw new MalformedBytes('a row has no record of earlier versions')
   }
+  if (isReceipt) readReceipt(version.value!)
   const problem = versionProblem(version)
   if (problem !== undefined) throw new MalformedBytes(problem)
   // Replicas must agree on the bytes, whether they store a version as it came or encode it again.

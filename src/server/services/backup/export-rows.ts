@@ -1,6 +1,7 @@
 /** Serves `ExportRows`: reads pages from consecutive shards until the response is full. */
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyspaceId, timestamp, TOKEN_END, type Key } from '../../../base/ids.ts'
+import { ownerOf } from '../../../model/receipts.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
@@ -97,7 +98,7 @@ export function checkRequest(view: ClusterView, request: wire.ExportRowsRequest)
   checkRange(request)
   if (at === 0 || after > at) throw invalid(`(${after}, ${at}] is not an interval of timestamps`)
   if (maxBytes > PAGE_BYTES_MAX) throw invalid(`a page has at most ${PAGE_BYTES_MAX} bytes`)
-  const id = keyspaceId(request.keyspace)
+  const id = ownerOf(keyspaceId(request.keyspace))
   const keyspace = view.keyspace(id)
   const dropped = view.dropped(id)
   const isVisible = keyspace !== undefined && keyspace.hidden === undefined

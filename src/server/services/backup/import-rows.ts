@@ -4,6 +4,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
 import { keyspaceId, token, type Token } from '../../../base/ids.ts'
+import { isCompanion, ownerOf } from '../../../model/receipts.ts'
 import { tokenOf } from '../../../model/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
@@ -28,11 +29,16 @@ interface Group {
 const COMMAND_BYTES = 512 << 10
 const COMMAND_ROWS = 2048
 
-/** @throws RingKvError KEYSPACE_UNKNOWN, NO_QUORUM, or CONFLICT for a visible keyspace */
+/**
+ * A companion is hidden with its owner, and has its rules.
+ * @throws RingKvError KEYSPACE_UNKNOWN, NO_QUORUM, or CONFLICT for a visible keyspace
+ */
 export function hiddenKeyspace(view: ClusterView, id: number): HiddenKeyspace {
-  const keyspace = view.keyspace(keyspaceId(id))
-  if (keyspace?.hidden !== undefined) return keyspace as HiddenKeyspace
-  if (keyspace === undefined && !view.isDropped(keyspaceId(id))) throw notInMap(id)
+  const owner = ownerOf(keyspaceId(id))
+  if (owner !== id) requireFeature(view, 'offlineReceipts', 'a backup with receipts')
+  const keyspace = view.keyspace(owner)
+  if (keyspace?.hidden !== undefined) return { ...keyspace, id } as HiddenKeyspace
+  if (keyspace === undefined && !view.isDropped(owner)) throw notInMap(id)
   throw keyspace === undefined
     ? new RingKvError('KEYSPACE_UNKNOWN', `there is no hidden keyspace ${id}`)
     : new RingKvError(
@@ -49,7 +55,7 @@ export async function importRows(
 ): Promise<void> {
   checkFormat(format)
   const keyspace = hiddenKeyspace(view, id)
-  checkBlock(block, keyspace.hidden.asOf)
+  checkBlock(block, keyspace.hidden.asOf, isCompanion(keyspace.id))
   if (hasDocument(block)) requireFeature(view, 'documents', 'a backup with JSON documents')
   await distribute(view, calls, keyspace, block)
 }
