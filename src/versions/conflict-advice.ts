@@ -52,7 +52,8 @@ export function adviceOf(explanation: ConflictExplanation, words: ConflictWords)
     return ['Check whether your change is meant for the new value too.', readAgain]
   }
   const isMerge = reason === 'INCOMPATIBLE' || reason === 'BASE_GONE'
-  if (isMerge && theirs !== undefined && theirs.value === undefined) {
+  const isGone = theirs ? theirs.value === undefined : explanation.relation === 'CONCURRENT'
+  if (isMerge && isGone) {
     return ['The value was deleted or has expired. Go on only to create it again.', readAgain]
   }
   // The policy would discard the other side's changes of all fields, on every later conflict too.

@@ -91,14 +91,15 @@ function describeSides(explanation: ConflictExplanation, words: ConflictWords): 
   const by = (author: string): string => (author === '' ? '' : ` by ${quoted(author)}`)
   const written = (side: ConflictSide): string =>
     `written ${describeTime(side.timestamp)}${by(side.author)}`
-  const own = relation === 'CONCURRENT' ? newestEvent(mine.clock) : undefined
+  const own = relation === 'CONCURRENT' ? ownEvent(mine) : undefined
   const arrived = `${reason === 'RESOLVED' ? 'received' : 'rejected'} ${describeTime(mine.timestamp)}`
   const made =
     own === undefined
       ? `${arrived}${by(mine.author)}`
       : `edited offline ${describeTime(own.counter)} by ${describeActor(own.actor)}, ${arrived}`
   // An expiry writes no version, so the base is still the newest one.
-  const hasExpired = base?.value !== undefined && theirs?.timestamp === base.timestamp
+  const hasExpired =
+    base?.value !== undefined && theirs?.timestamp === base.timestamp && theirs.value === undefined
   const stored = hasExpired ? undefined : theirs
   const noStored = hasExpired ? '(expired)' : NO_VERSION
   return [
@@ -145,8 +146,10 @@ function describeSide(
   ]
 }
 
-function newestEvent({ actors, counters }: VectorClock) {
-  const counter = Math.max(0, ...counters)
+/** An edit that was redone is older than the writes that it has seen. */
+function ownEvent({ clock, author }: ConflictSide) {
+  const { actors, counters } = clock
+  const counter = counterOf(clock, author) || Math.max(0, ...counters)
   const at = counters.indexOf(counter)
   return at < 0 ? undefined : { actor: actors[at]!, counter }
 }

@@ -150,8 +150,13 @@ function aligned(lines: readonly (readonly string[])[]): string[] {
   )
 }
 
-function verdictOf({ relation, theirs, mine }: LoggedConflict, rows: readonly Row[]): string[] {
+function verdictOf(conflict: LoggedConflict, rows: readonly Row[]): string[] {
+  const { relation, theirs, mine } = conflict
   if (relation === 'EXISTS') return ['The clocks were not compared: the key has a value.']
+  if (relation === 'CONCURRENT' && theirs === undefined)
+    return [
+      'The clocks were not compared: the key was deleted or expired, and has no version left.',
+    ]
   if (relation === 'UNKNOWN' || theirs === undefined) {
     return ["The clocks have no known order: mine does not fit the key's history."]
   }
@@ -162,12 +167,26 @@ function verdictOf({ relation, theirs, mine }: LoggedConflict, rows: readonly Ro
   if (relation === 'CONCURRENT' && has('theirs', '*') && has('mine', '*')) {
     return ['Concurrent: each clock has an entry (*) that the other lacks.', ...legend]
   }
+  if (isOfSameActor(conflict)) {
+    return [
+      `Concurrent: theirs is from another session of ${describeActor(mine.author)}. Sessions of one actor share an entry, so their clocks look ordered.`,
+    ]
+  }
   const word = relation === 'STALE' ? 'Stale' : 'Concurrent'
   if (has('theirs', '*')) return [`${word}: theirs has an entry (*) that mine lacks.`, ...legend]
   if (isUncertain || theirs.clockDropped > mine.clockDropped) {
     return [`${word}: the entry that mine lacks has been pruned.`, ...legend]
   }
-  return [`${word}: mine has seen every write, but not the expiry, which changes no clock.`]
+  return displayedValue(theirs) === undefined
+    ? [`${word}: mine has seen every write, but not the expiry, which changes no clock.`]
+    : [`${word}: mine has seen every write, but started from a value that is not the stored one.`]
+}
+
+/** Whether theirs is an offline edit of the same actor, which the base does not have. */
+function isOfSameActor({ relation, base, theirs, mine }: LoggedConflict): boolean {
+  if (relation !== 'CONCURRENT' || theirs?.author !== mine.author) return false
+  const isAfterBase = theirs.timestamp > (base?.timestamp ?? 0)
+  return isAfterBase && (theirs.clock[mine.author] ?? 0) > (base?.clock[mine.author] ?? 0)
 }
 
 /** Under `lww` the higher dot wins. A side's dot is the newest entry of its clock. */

@@ -7,7 +7,7 @@ import type {
   RingKvClient,
   VectorClock,
 } from '../../../client/index.ts'
-import { withPreview } from '../../../client/wire/conflicts.ts'
+import { displayedValue, withPreview } from '../../../client/wire/conflicts.ts'
 import { typedValue, untypedValue } from '../../../client/wire/values.ts'
 import { SIDE_BOUNDS, truncateValue } from '../../../versions/truncate-explanation.ts'
 import { compareDots } from '../../../versions/vector-clock.ts'
@@ -39,10 +39,16 @@ export async function baseFromHistory(
   isWhole: boolean,
 ): Promise<ConflictSide | undefined> {
   const isCompared = relation === 'STALE' || relation === 'CONCURRENT'
-  if (policy !== 'lww' || !isCompared || base !== undefined || theirs === undefined)
-    return undefined
   const versionAt = async (at: number): Promise<KeyVersion | undefined> =>
     (await kv.history(keyBytes, { at, limit: 1 }).catch(ignoring('SNAPSHOT_TOO_OLD')))?.versions[0]
+  // An offline write brings its base, but does not know who wrote it.
+  if (relation === 'CONCURRENT' && base?.author === '' && base.timestamp > 0) {
+    const stored = await versionAt(base.timestamp).catch(() => undefined)
+    if (stored?.timestamp !== base.timestamp || stored.author === '') return undefined
+    return withPreview({ ...base, value: displayedValue(base), author: stored.author })
+  }
+  if (policy !== 'lww' || !isCompared || base !== undefined || theirs === undefined)
+    return undefined
   const found = await newestSeen(versionAt, mine, theirs.timestamp).catch((error: unknown) => {
     if (!(error instanceof RingKvError)) throw error
   })

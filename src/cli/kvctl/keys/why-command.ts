@@ -68,7 +68,7 @@ Examples:
 
 /**
  * Exported for tests.
- * @param bases those that the log lacks and the key's history has
+ * @param bases those that the key's history has, if the log lacks them or their author
  */
 export function printHistory(
   output: Output,
@@ -97,7 +97,7 @@ export function printHistory(
     return
   }
   conflicts.forEach((logged) => {
-    const conflict = { ...logged, base: logged.base ?? bases.get(logged) }
+    const conflict = { ...logged, base: bases.get(logged) ?? logged.base }
     output.line(output.paint('bold', headline(conflict)))
     output.line('')
     output.line(explainConflict(conflict, output.hints, conflict.at))
