@@ -119,7 +119,49 @@ const someEditTimes = plain({
 
 const aTime = fc.integer({ min: 1 })
 
+const offlineFields = {
+  edits: fc.array(
+    plain({ writer: fc.string({ minLength: 16, maxLength: 16 }), first: aTime, last: aTime }),
+    { maxLength: 2 },
+  ),
+  date: aTimestamp,
+  since: aTimestamp,
+  start: fc.constantFrom('same', 'deleted', 'expired'),
+  relative: fc.boolean(),
+  ownAt: aTimestamp,
+  createdBy: aTimestamp,
+  tests: fc.array(aStep, { maxLength: 2 }),
+}
+const baseSplice = plain({
+  header: someBytes,
+  keepStart: fc.nat(),
+  middle: someBytes,
+  keepEnd: fc.nat(),
+})
+const baseDigest = fc.uint8Array({ minLength: 8, maxLength: 8 }).map((bytes) => Buffer.from(bytes))
+const offline = fc.oneof(
+  plain(offlineFields),
+  plain({ ...offlineFields, baseSplice }),
+  plain({ ...offlineFields, baseSplice, baseDigest }),
+)
+
 const aWrite = fc.oneof(
+  plain({ ...putFields, offline, keepExpiry: fc.constant(true) }),
+  plain({
+    ...putFields,
+    offline,
+    editTimes: someEditTimes,
+    examinedAt: aTime,
+    mergeRules: fc.array(aRule, { minLength: 1, maxLength: 1 }),
+  }),
+  plain({
+    op: fc.constant('delete'),
+    ...keyed,
+    context: someBytes,
+    ownDots: someDots,
+    policy: aPolicy,
+    offline,
+  }),
   plain({ ...putFields, deletedAt: aTime }),
   plain({ ...putFields, editTimes: someEditTimes, deletedAt: aTime, examinedAt: aTime }),
   plain({ ...putFields, editTimes: someEditTimes }),

@@ -163,6 +163,7 @@ describe('describeConflict', () => {
       'UNKNOWN_CONTEXT',
       'POLICY_ABORT',
       'WORK_BOUND',
+      'TEST_FAILED',
     ]
     const causes: UnknownCause[] = [
       'MALFORMED',

@@ -130,6 +130,7 @@ export const KV_REQUESTS: Readonly<Record<string, WellFormed>> = {
   Scan: scan,
   Watch: (each, { now }) => ({ key: b(each), from: now }),
   History: (each) => ({ key: b(each) }),
+  Receipts: (each) => ({ ids: [{ key: b(each), writer: Buffer.alloc(16) }] }),
   Conflicts: (each) => ({ key: b(each) }),
   Increment: (each) => ({ key: b(`count${each}`) }),
   ListAppend: list,

@@ -3,6 +3,7 @@ import { BACKUP_FILE_TARGETS } from './backup-files.ts'
 import { BACKUP_TARGETS } from './backup.ts'
 import { DOCUMENT_TARGETS } from './documents.ts'
 import { HTTP_TARGETS } from './http.ts'
+import { OFFLINE_TARGETS } from './offline.ts'
 import { RESPONSE_TARGETS } from './responses.ts'
 import { PEER_TARGETS } from './peers.ts'
 import { PLACEMENT_TARGETS } from './placement.ts'
@@ -18,6 +19,7 @@ export const TARGETS: readonly Target[] = [
   ...REQUEST_TARGETS,
   ...RESPONSE_TARGETS,
   ...DOCUMENT_TARGETS,
+  ...OFFLINE_TARGETS,
   ...PEER_TARGETS,
   ...SHARD_TARGETS,
   ...SCAN_TARGETS,

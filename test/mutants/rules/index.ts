@@ -9,6 +9,7 @@ import { CLIENTS } from './clients.ts'
 import { CLOCKS } from './clocks.ts'
 import { COMMIT } from './commit.ts'
 import { CONFLICTS } from './conflicts.ts'
+import { RECEIPTS_GROUP } from './receipts.ts'
 import { CONSENSUS } from './consensus.ts'
 import { DOCUMENTS_GROUP } from './documents.ts'
 import { MERGES } from './merges.ts'
@@ -73,6 +74,7 @@ export const GROUPS: readonly MutantGroup[] = [
   READ_INTERVALS,
   REFUSALS,
   CONFLICTS,
+  RECEIPTS_GROUP,
   READS_GROUP,
   GARBAGE_GROUP,
   LARGE_VALUES_GROUP,

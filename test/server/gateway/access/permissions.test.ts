@@ -80,7 +80,9 @@ const OF_KEY: readonly (readonly [Needs, (key: string) => Body])[] = [
   [['read', 'write'], (key) => ({ put: { ...at(key), ifAbsent: true } })],
   [['read', 'write'], (key) => ({ put: { ...at(key), context: bytes('c') } })],
   [['read', 'write'], (key) => ({ put: { ...at(key), ownDots: [1] } })],
+  [['read', 'write'], (key) => ({ put: { ...at(key), offline: {} } })],
   [['write'], (key) => ({ delete: at(key) })],
+  [['read', 'write'], (key) => ({ transact: { then: [{ delete: { ...at(key), offline: {} } }] } })],
   [['read', 'write'], (key) => ({ delete: { ...at(key), context: bytes('c') } })],
   [['read', 'write'], (key) => ({ increment: at(key) })],
   [['read', 'write'], (key) => ({ listAppend: at(key) })],
@@ -155,7 +157,15 @@ describe('permissions of client requests', () => {
     assert.deepEqual(Object.keys(REQUESTS).sort(), kinds)
     const bodies = [...OF_KEY.map(([, of]) => of('x')), ...OF_RANGE.map(([, of]) => of({}))]
     const tested = bodies.map((body) => Object.keys(body)[0])
-    const all = new Set([...tested, 'begin', 'resolve', 'acknowledge', 'renew', 'release'])
+    const all = new Set([
+      ...tested,
+      'begin',
+      'resolve',
+      'acknowledge',
+      'renew',
+      'release',
+      'receipts',
+    ])
     assert.deepEqual([...all].sort(), kinds)
     assert.deepEqual(Object.keys(KV_SERVICE).sort(), rpcsIn('kv.proto'))
   })
@@ -262,6 +272,17 @@ describe('permissions of client requests', () => {
       assert.equal(isAllowed(userWith(ON_FREE), body), false)
     }
     assert.equal(isAllowed(userWith([]), { begin: {} }), true)
+  })
+
+  it('for a receipt are read or write on its key', () => {
+    const body = {
+      receipts: { keyspace: KEYSPACE, ids: [{ key: FREE.key }, { key: bytes('a:1') }] },
+    }
+    for (const right of ['read', 'write'] as const) {
+      assert.equal(isAllowed(userWith([{ right, keyspace: KEYSPACE, prefix: 'a' }]), body), true)
+      assert.equal(isAllowed(userWith([{ right, keyspace: 'default', prefix: '' }]), body), false)
+    }
+    assert.equal(isAllowed(userWith(ON_FREE), body), false)
   })
 
   it('are all granted to root', () => {
