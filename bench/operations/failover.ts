@@ -5,6 +5,9 @@
  * or isolated (its link is taken down), and then restored. The outage of a round is the longest put
  * latency.
  *
+ * That node also coordinates transfers across shards. At the fault, another client puts to their
+ * accounts through a surviving node, and so waits for the locks that the transfers have left.
+ *
  * Isolation requires root and `ip` (network namespaces), and is skipped with a notice otherwise.
  * Exits with 1 if an outage exceeds its limit: p50 0.9 s, p99 1.5 s and max 3 s.
  */
@@ -29,12 +32,14 @@ import { conditions, shardsText } from '../publish/settings.ts'
 const { rounds, nodes, shards, against, publish } = parseFlags('failover', {
   rounds: [10, 'rounds of each fault'],
   nodes: [3, 'nodes of the cluster'],
-  shards: [0, 'shards of the cluster; 0 = the default'],
+  shards: [2, 'shards of the cluster; 0 = the default, and with one there are no transfers'],
   against: ['', 'another built checkout, whose cluster takes turns with this one'],
   publish: [false, 'write the table into docs/performance.md'],
 })
 const WARM_UP_MS = 2_000
 const FAULT_MS = 4_000
+/** Transfers in flight. Each has two accounts of its own. */
+const TRANSFERS = 8
 /** Election timeouts are random, so the medians of a few rounds differ by up to this factor. */
 const NOISE = 1.25
 
@@ -48,12 +53,33 @@ interface Subject {
   readonly cluster: Cluster
   /** A key of each shard. */
   readonly keys: string[]
+  /** The keys of `TRANSFERS` accounts in each of two shards; empty with one shard. */
+  readonly accounts: string[][]
   readonly outages: ReadonlyMap<(typeof FAULTS)[number], Histogram>
 }
 
-/** Returns the outage in milliseconds, as seen by the SDK and through each surviving gateway. */
+/** Runs transfers through a node until the function that it returns is called. */
+function startTransfers(address: string, [from = [], to = []]: readonly string[][]): () => void {
+  const gateway = new GatewayPuts(address)
+  let isOver = false
+  const run = async (lane: number): Promise<void> => {
+    while (!isOver) await gateway.transfer(from[lane]!, to[lane]!)
+  }
+  for (const lane of from.keys())
+    run(lane).catch((error: unknown) => isOver || console.log(String(error)))
+  return () => {
+    isOver = true
+    // Closing at once would cancel the transfers before the fault.
+    setTimeout(() => gateway.close(), FAULT_MS)
+  }
+}
+
+/**
+ * Returns the outage in milliseconds, as seen by the SDK, through each surviving gateway, and at
+ * the accounts.
+ */
 async function outagesOf(
-  { cluster, keys }: Subject,
+  { cluster, keys, accounts }: Subject,
   fault: (typeof FAULTS)[number],
 ): Promise<number[]> {
   const infos = await cluster.node(1).admin.list('nodes')
@@ -64,9 +90,16 @@ async function outagesOf(
   const loads = [(key: string) => kv.put(key, 'probe'), ...gateways.map(({ put }) => put)].map(
     (put) => startLoad((index) => put(keys[index % keys.length]!), { rate: 100 }),
   )
+  const stopTransfers = startTransfers(victim.listen, accounts)
   await pause(WARM_UP_MS)
   for (const load of loads) load.take()
-  await victim[fault]()
+  const failing = victim[fault]()
+  stopTransfers()
+  await failing
+  const locked = accounts.flat()
+  const reset = (index: number) => gateways[0]!.reset(locked[index]!)
+  if (locked.length > 0)
+    loads.push(startLoad(reset, { inFlight: locked.length, count: locked.length }))
   await pause(FAULT_MS)
   for (const load of loads) load.stop()
   const samples = await Promise.all(loads.map((load) => load.finished()))
@@ -83,8 +116,12 @@ async function start(name: string, more: { readonly program?: string } = {}): Pr
   const cluster = await startCluster({ nodes, shards: shards || 'default', namespaces, ...more })
   const keys: string[] = []
   const outages = new Map(faults.map((fault) => [fault, newHistogram()]))
-  subjects.push({ name, cluster, keys, outages })
-  for (const shard of await cluster.shardIds()) keys.push(...(await keysIn(cluster, shard, 'p', 1)))
+  const accounts: string[][] = []
+  subjects.push({ name, cluster, keys, accounts, outages })
+  const ids = await cluster.shardIds()
+  for (const shard of ids.length > 1 ? ids.slice(0, 2) : [])
+    accounts.push(await keysIn(cluster, shard, 'account', TRANSFERS))
+  for (const shard of ids) keys.push(...(await keysIn(cluster, shard, 'p', 1)))
 }
 
 try {
@@ -96,7 +133,7 @@ try {
         const times = await outagesOf(subject, fault)
         for (const ms of times) recordMicros(subject.outages.get(fault)!, ms * 1000)
         const title = `round ${round}, ${fault}, ${subject.name}`
-        console.log(`${title}: SDK and gateways ${times.map(shown).join('; ')} ms`)
+        console.log(`${title}: SDK, gateways and accounts ${times.map(shown).join('; ')} ms`)
       }
     }
   }
@@ -116,6 +153,7 @@ if (publish) {
       `${nodes} nodes`,
       shardsText(keys.length),
       `${nodes} clients with 100 puts a second each`,
+      ...(keys.length > 1 ? [`${TRANSFERS} transfers in flight`] : []),
       `${rounds} rounds`,
     ),
     table(['fault', 'median outage, ms', 'longest, ms'], rows),

@@ -22,14 +22,31 @@ export class GatewayPuts {
   }
 
   readonly put: Put = (key) => {
-    const sequence = ++this.sequence
-    const expiry = (Date.now() + 2 * TIMEOUT_MS) * MICROS
-    const header = { id: { client: this.client, sequence, expiry }, lowWater: 0, resent: false }
-    const request = { header, key: Buffer.from(key), value: { string: 'probe' } }
+    const request = { header: this.header(), key: Buffer.from(key), value: { string: 'probe' } }
     return this.raw.call(KV_SERVICE.Put, request, this.timeoutMs)
+  }
+
+  /** Sets a key to the integer 0. */
+  reset(key: string): Promise<unknown> {
+    const request = { header: this.header(), key: Buffer.from(key), value: { int: 0n } }
+    return this.raw.call(KV_SERVICE.Put, request, this.timeoutMs)
+  }
+
+  /** Moves one unit between two integer keys, in a transaction that this node coordinates. */
+  transfer(from: string, to: string): Promise<unknown> {
+    const then = [from, to].map((key, side) => ({
+      increment: { key: Buffer.from(key), by: side === 0 ? -1n : 1n },
+    }))
+    return this.raw.call(KV_SERVICE.Transact, { header: this.header(), then }, this.timeoutMs)
   }
 
   close(): void {
     this.raw.close()
+  }
+
+  private header(): object {
+    const expiry = (Date.now() + 2 * TIMEOUT_MS) * MICROS
+    const id = { client: this.client, sequence: ++this.sequence, expiry }
+    return { id, lowWater: 0, resent: false }
   }
 }
