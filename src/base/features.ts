@@ -107,6 +107,7 @@ export const FEATURES = {
   offlineReceipts: applied(15, 'receipts of offline edits'),
   namedCoordinators: gated(15, 'recovering the transactions of a failed node without a delay'),
   sharedMachines: gated(15, 'initial shards that avoid unlabeled nodes of one machine'),
+  popSizes: gated(15, 'large pops that wait for the memory of their responses'),
   keptOutcomes: applied(15, 'keeping an unknown outcome without the later ones of its client'),
 }
 

@@ -8,6 +8,7 @@
 
 import { typeOf } from './types/index.ts'
 import { listLength, reversedList, sliceList } from './types/list.ts'
+import { valueBytes } from './value-codec.ts'
 import type { ListValue, Value } from './value.ts'
 
 const NO_ELEMENTS: ListValue = { type: 'list', value: [] }
@@ -50,6 +51,13 @@ export function popList(list: ListValue, { back, count }: Pop): Popped {
   if (!back) return { taken: sliceList(list, 0, taken), rest: sliceList(list, taken, length) }
   const last = reversedList(sliceList(list, length - taken, length))
   return { taken: last, rest: sliceList(list, 0, length - taken) }
+}
+
+/** The encoded size of what `popList` would take. */
+export function poppedBytes(list: ListValue, { back, count }: Pop): number {
+  return valueBytes(
+    listRange(list, back ? { start: -count, end: undefined } : { start: 0, end: count }),
+  )
 }
 
 export function listRange(list: ListValue, { start, end }: ListBounds): ListValue {

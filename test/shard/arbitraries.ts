@@ -467,6 +467,15 @@ export const aRead = fc.oneof(
     minValidUntil: aTimestamp,
   }),
   plain({
+    kind: fc.constant('get'),
+    keyspace: aKeyspace,
+    keys: few(aKey),
+    at: aTimestamp,
+    anyReplica: fc.boolean(),
+    sizesOnly: fc.constant(true),
+    pop: plain({ back: fc.boolean(), count: fc.nat() }),
+  }),
+  plain({
     kind: fc.constant('scan'),
     keyspace: aKeyspace,
     token: fc.option(aToken, { nil: undefined }),

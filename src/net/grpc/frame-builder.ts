@@ -51,8 +51,19 @@ class FrameWriter extends WireWriter {
     return this
   }
 
+  /** A large piece becomes a part, because each growth of the buffer would copy all before it. */
+  override raw(value: Uint8Array): this {
+    if (value.length > SHARED_MESSAGE_BYTES_MAX) this.addPart(Buffer.from(value))
+    else super.raw(value)
+    return this
+  }
+
   private borrow(part: Uint8Array): void {
     this.uint32(part.length)
+    this.addPart(part)
+  }
+
+  private addPart(part: Uint8Array): void {
     this.borrowed.push({ at: this.pos, part })
     this.borrowedBytes += part.length
   }

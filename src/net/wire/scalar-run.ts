@@ -29,7 +29,10 @@ const WIRE_BYTES = 0x1a
 const ONE_BYTE = 0x80
 const VARINT_BYTES_MAX = 10
 
-/** The wire form of one chunk. */
+/** A list is written in pieces of about this many bytes, so that it is copied only once. */
+const PIECE_BYTES = 256 << 10
+
+/** The wire form of one piece. */
 const scratch = new ByteWriter()
 /** The wire form of some of its elements, which is at most twice as long. */
 const converted = Buffer.alloc(2 * CHUNK_BYTES)
@@ -80,9 +83,24 @@ export class ScalarRun implements WireScalar {
 
   /** The generated encoders call this in place of `Scalar.encode`. */
   writeRun(writer: WireWriter, fieldTag: number): void {
-    for (const { text } of this.chunks.items) {
-      const bytes = Buffer.from(text, 'latin1')
+    scratch.reset()
+    const flush = (fromBytes: number): void => {
+      if (scratch.size < fromBytes) return
+      writer.raw(scratch.view())
       scratch.reset()
+    }
+    for (const { text, count } of this.chunks.items) {
+      flush(PIECE_BYTES)
+      if (count === 1 && text.length > CHUNK_BYTES) {
+        const tag = text.charCodeAt(0) === TAG_BYTES ? WIRE_BYTES : WIRE_STRING
+        scratch.varint(fieldTag).varint(text.length).u8(tag)
+        for (let at = 1; at < text.length; at += PIECE_BYTES) {
+          scratch.rawLatin1(text.slice(at, at + PIECE_BYTES))
+          flush(PIECE_BYTES)
+        }
+        continue
+      }
+      const bytes = Buffer.from(text, 'latin1')
       for (let at = 0; at < bytes.length;) {
         if (bytes[at] !== TAG_INT && fieldTag < ONE_BYTE) at = writeShort(bytes, at, fieldTag)
         if (at === bytes.length) break
@@ -95,9 +113,9 @@ export class ScalarRun implements WireScalar {
         }
         at = end
       }
-      writer.raw(scratch.view())
     }
-    // Releases the buffer if a large element has grown it.
+    flush(0)
+    // Releases the buffer if a large list has grown it.
     scratch.reset().finish()
   }
 

@@ -54,6 +54,7 @@ export function encodeRead(read: Read): Buffer {
       writer.varint(read.keyspace)
       writeList(writer, read.keys, (to, key) => to.latin1(key))
       if (read.minValidUntil !== undefined) writer.varint(read.minValidUntil)
+      else if (read.sizesOnly && read.pop) writer.bool(read.pop.back).varint(read.pop.count)
       break
     case 'scan': {
       const { token, after } = read
@@ -129,7 +130,10 @@ function readRead(reader: ByteReader): Read {
   const keyspace = readKeyspace(reader)
   if (kind === 'get' || kind === 'get-with-interval' || kind === 'get-sizes') {
     const get = { kind: 'get' as const, keyspace, at, keys: readList(reader, readKey), anyReplica }
-    if (kind === 'get-sizes') return { ...get, sizesOnly: true }
+    if (kind === 'get-sizes') {
+      const pop = reader.done ? {} : { pop: { back: reader.bool(), count: reader.varint() } }
+      return { ...get, sizesOnly: true, ...pop }
+    }
     return kind === 'get' ? get : { ...get, minValidUntil: readTimestamp(reader) }
   }
   if (kind === 'conflicts') {

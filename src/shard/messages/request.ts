@@ -148,6 +148,11 @@ export type Read =
        * been superseded since the read began. Needs cluster version 13.
        */
       readonly sizesOnly?: true
+      /**
+       * With `sizesOnly` and one key: the row has only an estimate of the bytes that this pop
+       * would take, or of a list that it would have to load. Needs cluster version 15.
+       */
+      readonly pop?: { readonly back: boolean; readonly count: number }
     }
   | {
       /**

@@ -1,10 +1,11 @@
 /** Serves a get with `sizesOnly`, which needs no value in memory. */
 import type { Timestamp } from '../../base/ids.ts'
 import { tokenOf } from '../../model/token.ts'
+import { poppedBytes } from '../../versions/list-access.ts'
 import { rangeContains } from '../descriptor.ts'
 import type { KeyspaceRules } from '../messages/command.ts'
 import type { ReadRow } from '../messages/request.ts'
-import { storedBytes } from '../rows/outlines.ts'
+import { isOutline, storedBytes } from '../rows/outlines.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import { versionAt, type ShardState } from '../state/shard-state.ts'
 import { OutlineFetch } from './outline-fetch.ts'
@@ -14,7 +15,7 @@ import type { RowFetch } from './row-fetch.ts'
 
 export function newestSizes(
   state: ShardState,
-  { keyspace, keys }: GetRead,
+  { keyspace, keys, pop }: GetRead,
   rules: KeyspaceRules,
   now: Timestamp,
   fetched: RowFetch | undefined,
@@ -37,7 +38,10 @@ export function newestSizes(
     const { version } = head
     const seen = version && versionAt(version, now, state.gcPoint(keyspace))
     const row = readRowOf(keyspace, key, seen, state.incarnation)
-    const bytes = seen?.value && (entry?.valueBytes ?? storedBytes(seen))
+    const bytes =
+      pop !== undefined && seen?.value?.type === 'list' && !isOutline(seen)
+        ? poppedBytes(seen.value, pop)
+        : seen?.value && (entry?.valueBytes ?? storedBytes(seen))
     rows.push(bytes === undefined ? row : { ...row, value: { type: 'int', value: BigInt(bytes) } })
   }
   if (fetch.filled) return { kind: 'rows', rows }

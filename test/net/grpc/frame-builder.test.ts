@@ -3,6 +3,7 @@ import { contiguous, GatherList } from '../../../src/base/gather-list.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { FrameBuilder } from '../../../src/net/grpc/frame-builder.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
+import { ScalarRun } from '../../../src/net/wire/scalar-run.ts'
 
 const RESPONSES = 1
 const CLOCK = 2
@@ -18,6 +19,24 @@ function partsOf(value: Uint8Array): readonly Uint8Array[] {
 }
 
 describe('a frame builder', () => {
+  it('holds a large list in parts that together have its size', () => {
+    const elements = [300_000, 5, 4097, ...Array<number>(400).fill(1000), 600_000, 0].map(
+      (size, i) => (i % 2 === 0 ? { bytes: Buffer.alloc(size, i) } : { string: 'é'.repeat(size) }),
+    )
+    const run = new ScalarRun()
+    for (const element of elements) run.add(element)
+    const responseOf = (list: wire.Scalar.$Properties[]) => ({
+      written: { value: { list: { elements: list } }, timestamp: 1 },
+    })
+    const builder = new FrameBuilder()
+    builder.removeLast(builder.add(RESPONSES, wire.Response, responseOf([run])))
+    builder.add(RESPONSES, wire.Response, responseOf([run]))
+    const frame = builder.take()
+    const expected = wire.ServerFrame.encode({ responses: [responseOf(elements)] }).finish()
+    assert(frame instanceof GatherList && frame.parts.every(({ length }) => length < 600_000))
+    assert(contiguous(frame).equals(expected))
+  })
+
   it("builds the bytes of the library's writer, without removed and failed messages", () => {
     const random = new SeededRandom(1)
     const size = (): number => SIZES[random.integer(0, SIZES.length - 1)]! + random.integer(0, 20)

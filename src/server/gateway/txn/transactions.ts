@@ -28,6 +28,7 @@ import { validateReads } from './read-only-validation.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { commitOnePhase } from './one-phase-commit.ts'
 import type { OneShotReservations } from './one-shot-reservations.ts'
+import { awaitPopMemory } from '../lists/pop-memory.ts'
 import { recallPop } from '../lists/recall-pop.ts'
 import { participantsOf, tokensOf } from '../shared/shard-fragments.ts'
 import { OneShotTurns } from './one-shot-turns.ts'
@@ -102,7 +103,7 @@ export class GatewayTransactions {
     const call = new TransactionCall(context, from, request, identity, { transaction, tokens, age })
     const run = (): void =>
       this.reservations.start(from, call, body.reserve === true, () => start(call))
-    call.unlessAttempted(() => checkRemovals(call, () => this.turns.whenDue(from.peer, call, run)))
+    call.unlessAttempted(() => admit(call, () => this.turns.whenDue(from.peer, call, run)))
   }
 
   commit(from: Requester, request: wire.Request, body: wire.CommitRequest.$Properties): void {
@@ -132,7 +133,7 @@ export class GatewayTransactions {
     const tokens = tokensOf(context, [...reads, ...writes])
     for (const { token } of ranges) tokens.push(token)
     const call = new TransactionCall(context, from, request, identity, { transaction, tokens, age })
-    if (outdated === undefined) call.unlessAttempted(() => checkRemovals(call, () => start(call)))
+    if (outdated === undefined) call.unlessAttempted(() => admit(call, () => start(call)))
     else call.recoverOutcome(outdated)
   }
 
@@ -189,6 +190,16 @@ export class GatewayTransactions {
       })
     })
   }
+}
+
+/** Calls `run` once the transaction has the memory for its pops, unless it is refused. */
+function admit(call: TransactionCall, run: () => void): void {
+  const { then, otherwise } = call.request.transaction
+  const operations = otherwise.length === 0 ? then : [...then, ...otherwise]
+  awaitPopMemory(call.context, operations, call.deadlineMs, (refusal) => {
+    if (refusal === undefined) call.resume(() => checkRemovals(call, run))
+    else call.fail(refusal)
+  })
 }
 
 /** Calls `run` unless a removal would create a key above `keyBytes`. A refusal fences the id. */

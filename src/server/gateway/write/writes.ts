@@ -19,6 +19,7 @@ import type { Rejection, WriteResult } from '../../../txn/types.ts'
 import { checkKeysExist, removesFromLongKey } from '../shared/long-keys.ts'
 import { RangeDeletion } from './range-deletion.ts'
 import type { KeyLocation } from '../shared/former-keyspaces.ts'
+import { awaitPopMemory } from '../lists/pop-memory.ts'
 import { recallPop } from '../lists/recall-pop.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
 import { errorOfRejection, type ResultOf } from '../../common/routing/replies.ts'
@@ -222,9 +223,11 @@ class WriteRequest {
 
   private checkAndPropose(): void {
     const { context, write, deadlineMs } = this
-    if (!removesFromLongKey(context, write)) this.propose()
+    const isPop = write.op === 'pop'
+    if (!isPop && !removesFromLongKey(context, write)) this.propose()
     else {
-      checkKeysExist(context, [write], deadlineMs, (refusal) => {
+      const check = isPop ? awaitPopMemory : checkKeysExist
+      check(context, [write], deadlineMs, (refusal) => {
         if (refusal === undefined) this.propose()
         else this.finish(refusal)
       })

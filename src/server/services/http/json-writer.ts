@@ -13,8 +13,12 @@ export class RawJson {
 export function jsonText(value: unknown): string {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value)
   if (value instanceof RawJson) return value.text
-  if (Array.isArray(value)) return `[${value.map(jsonText).join(',')}]`
+  // Unlike `join`, concatenation does not copy a large value at each level.
   let members = ''
+  if (Array.isArray(value)) {
+    for (const item of value) members += `${members === '' ? '' : ','}${jsonText(item)}`
+    return `[${members}]`
+  }
   for (const [name, member] of Object.entries(value)) {
     if (member === undefined) continue
     members += `${members === '' ? '' : ','}${JSON.stringify(name)}:${jsonText(member)}`

@@ -36,8 +36,10 @@ export function jsonOfValue(value: Value | null | undefined): RawJson | undefine
 
 export function jsonOfList(elements: readonly Scalar[] | null | undefined): RawJson {
   const parts = elements?.[0] instanceof ScalarRun ? elements[0].parts() : [elements ?? []]
-  const texts = Array.from(parts, (part) => part.map(scalarText).join(','))
-  return new RawJson(`[${texts.join(',')}]`)
+  // Unlike `join`, concatenation does not copy the text.
+  let text = ''
+  for (const part of parts) text += `${text === '' ? '' : ','}${part.map(scalarText).join(',')}`
+  return new RawJson(`[${text}]`)
 }
 
 /** An integer that a double cannot hold is tagged, so that no JSON library rounds it. */

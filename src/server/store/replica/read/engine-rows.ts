@@ -6,6 +6,7 @@ import { slicesOf } from '../../../../base/iterators.ts'
 import type { ApplyLimits } from '../../../../shard/evaluation/apply-limits.ts'
 import type { RowFetch } from '../../../../shard/reads/row-fetch.ts'
 import { HISTORY_ROW_BYTES } from '../../../../shard/rows/history-rows.ts'
+import { targetOf } from '../../../../shard/rows/large-rows.ts'
 import type { EngineReader, Row } from '../../../../storage/engine.ts'
 import { RowSlices } from '../../../../storage/row-slices.ts'
 
@@ -60,6 +61,13 @@ export async function loadRows(
   }
   fetch.fill(values, pages)
   return 'loaded'
+}
+
+/** About the size of a head's value, without loading a large one; 0 if there is no head. */
+export async function storedSize(engine: EngineReader, headKey: Buffer): Promise<number> {
+  const lt = Buffer.concat([headKey, Buffer.of(0)])
+  const [row] = await engine.iterate({ gte: headKey, lt, limit: 1, needsValue: () => false })
+  return row === undefined ? 0 : (targetOf(row.key, row.value)?.bytes ?? row.value.length)
 }
 
 /**

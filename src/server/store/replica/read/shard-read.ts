@@ -42,6 +42,7 @@ import type {
   ReadUnwritten,
   GetRead,
 } from '../../../../shard/reads/reads.ts'
+import { readRowOf } from '../../../../shard/reads/read-rows.ts'
 import type { RowFetch } from '../../../../shard/reads/row-fetch.ts'
 import {
   abandoned,
@@ -52,7 +53,7 @@ import {
 } from '../../../common/calls/calls.ts'
 import { oversizedKey, rowsBytes } from '../../../common/calls/row-bytes.ts'
 import { unknownKeyspaceRejection } from '../../../common/cluster/shard-settings.ts'
-import { KEYS_PER_READ, loadInSlices, loadRows } from './engine-rows.ts'
+import { KEYS_PER_READ, loadInSlices, loadRows, storedSize } from './engine-rows.ts'
 import { readFailed, servingFailed } from '../environment.ts'
 import { exportPage, isExportLocked } from './export-page.ts'
 import { leadershipLost, type ReplicaContext } from '../replica-context.ts'
@@ -497,9 +498,13 @@ export class ShardRead {
         this.wait('lock')
         break
       }
-      case 'needs':
-        this.fetch(result.fetch)
+      case 'needs': {
+        const { read } = this.call
+        if (read.kind === 'get' && read.pop !== undefined && result.fetch.keys.length === 1)
+          this.measure(read, result.fetch)
+        else this.fetch(result.fetch)
         break
+      }
       case 'unwritten':
         this.awaitApply()
         break
@@ -510,6 +515,21 @@ export class ShardRead {
         this.respond(snapshotTooOld(this.at, result.gcPoint))
         break
     }
+  }
+
+  /** Responds with the size of a list that is not cached. A pop would load all of it. */
+  private measure({ keyspace, keys: [key] }: GetRead, fetch: RowFetch): void {
+    const { environment } = this.host.replica
+    storedSize(environment.engines.read, fetch.keys[0]!).then(
+      (bytes) => {
+        const value = { type: 'int', value: BigInt(bytes) } as const
+        const rows = [{ ...readRowOf(keyspace, key!, undefined, ''), value }]
+        this.isolated(() =>
+          this.respond({ kind: 'read', reply: { kind: 'rows', rows, readAt: this.at } }),
+        )
+      },
+      (error: unknown) => readFailed(environment, error),
+    )
   }
 
   private endIfAbandoned(): boolean {
