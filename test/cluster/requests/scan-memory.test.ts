@@ -137,7 +137,7 @@ describe('the reads of scans', () => {
     function* page() {
       while (trips < 5) {
         call.isAbandoned = ++trips >= 2
-        yield* rowsIn({ gte: Buffer.of(0), lt: Buffer.of(0, 0) })
+        yield* rowsIn([{ gte: Buffer.of(0), lt: Buffer.of(0, 0) }])
       }
       return 'complete'
     }
