@@ -3,7 +3,7 @@
  * the postal code 90210 would become a number but 02134 a string, and the SKU 12E3 would be 12000.
  */
 import { describeTyped } from '../base/describe-value.ts'
-import { checkAccepted, type AcceptOptions } from './accepted.ts'
+import { checkAccepted, type AcceptOptions } from './ambiguity.ts'
 import { isRounded, spelledNumber } from './spellings.ts'
 
 /** A version whose minor number has one digit, or is a multiple of ten that JSON would shorten. */

@@ -2,7 +2,7 @@
 import { usageError } from '../base/exit.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
 import { parseValue } from '../syntax/values.ts'
-import { checkAccepted } from './accepted.ts'
+import { checkAccepted, OptionNeeded } from './ambiguity.ts'
 import { CsvCells, type CellOptions } from './csv-cells.ts'
 import type { CsvLayout, HeaderOptions } from './csv-header.ts'
 import { checkedCell, inQuotes } from './csv-quotes.ts'
@@ -10,7 +10,7 @@ import { csvRows, neededColumns, type CsvRow, type QuoteOptions } from './csv-ro
 import { isFooter, withTotals } from './csv-totals.ts'
 import type { Dialect } from './dialect.ts'
 import { plainCell } from './extended-json.ts'
-import { FEW_ROWS, OptionNeeded, type InputRecord } from './record.ts'
+import { FEW_ROWS, type InputRecord } from './record.ts'
 import {
   checkUnused,
   isIgnored,

@@ -8,9 +8,8 @@
  */
 import { usageError } from '../base/exit.ts'
 import { counted, formatCount } from '../syntax/counted.ts'
-import { checkAccepted, type AcceptOptions } from './accepted.ts'
+import { checkAccepted, OptionNeeded, type AcceptOptions } from './ambiguity.ts'
 import { withoutPaddedQuotes } from './csv-quotes.ts'
-import { OptionNeeded } from './record.ts'
 import {
   spelledNumber,
   spelledTime,

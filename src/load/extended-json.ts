@@ -6,7 +6,7 @@ import { parseInstant } from '../base/instant.ts'
 import { isRecord } from '../base/is-record.ts'
 import { quoted } from '../base/printable.ts'
 import { JsonReader } from '../versions/json/reader.ts'
-import { checkAccepted, type AcceptOptions } from './accepted.ts'
+import { checkAccepted, type AcceptOptions } from './ambiguity.ts'
 import { isRounded } from './spellings.ts'
 
 /** Each takes the content of a wrapper, and returns JSON, or undefined if there is none for it. */

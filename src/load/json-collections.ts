@@ -8,10 +8,10 @@ import { quoted } from '../base/printable.ts'
 import { describeValue } from '../base/describe-value.ts'
 import { bytesOfBase64, membersOfJson } from '../syntax/exact-json.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
-import { checkAccepted } from './accepted.ts'
+import { checkAccepted, errorAt, OptionNeeded } from './ambiguity.ts'
 import { valueOfBase64 } from './consul.ts'
 import type { JsonRecord } from './json-records.ts'
-import { errorAt, FEW_ROWS, OptionNeeded, type InputRecord } from './record.ts'
+import { FEW_ROWS, type InputRecord } from './record.ts'
 import {
   fieldNamed,
   keyAmong,

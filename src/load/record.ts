@@ -1,6 +1,5 @@
 /** The record type that the readers of all input formats pass to the loader. */
-import { CliError, EXIT_USAGE, usageError } from '../base/exit.ts'
-import { messageOf } from '../base/message-of.ts'
+import { usageError, type CliError } from '../base/exit.ts'
 import { formatBytes } from '../syntax/units.ts'
 import type { LoadRow } from './row.ts'
 
@@ -31,17 +30,4 @@ export function recordTooLong(line: number): CliError {
   return usageError(
     `line ${line}: too long; the limit for a row is ${formatBytes(RECORD_BYTES_MAX)}`,
   )
-}
-
-/** Stops the load: the input is ambiguous, and the option may also change the earlier rows. */
-export class OptionNeeded extends CliError {
-  constructor(message: string) {
-    super(EXIT_USAGE, message)
-  }
-}
-
-/** Adds the place to an error, which still stops the load if it did. */
-export function errorAt(place: string, error: unknown): CliError {
-  const message = `${place}: ${messageOf(error)}`
-  return error instanceof OptionNeeded ? new OptionNeeded(message) : usageError(message)
 }

@@ -9,7 +9,7 @@ import { quoted } from '../base/printable.ts'
 import { toKeyBound, type KeyInput } from '../client/wire/keys.ts'
 import { valuesAt } from '../syntax/field-values.ts'
 import { pathOf } from '../versions/json/text.ts'
-import { checkAccepted, type AcceptOptions } from './accepted.ts'
+import { checkAccepted, type AcceptOptions } from './ambiguity.ts'
 
 /** A name and its JSON text; undefined for a field that is left out. */
 export type Member = readonly [name: string, text: string | undefined]

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
 import { keyOfText } from '../../src/base/ids.ts'
 import { openInput, type InputOptions } from '../../src/load/input.ts'
-import { errorAt, OptionNeeded } from '../../src/load/record.ts'
+import { errorAt, OptionNeeded } from '../../src/load/ambiguity.ts'
 import { TargetCollection } from '../../src/load/target-collection.ts'
 
 /** Rows, and `line N: cause` for invalid ones. Rejects where a load would stop. */

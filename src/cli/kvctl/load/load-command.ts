@@ -15,7 +15,7 @@ import {
   exitCodeOf,
   usageError,
 } from '../../../base/exit.ts'
-import { READINGS, type Reading } from '../../../load/accepted.ts'
+import { READINGS, type Reading } from '../../../load/ambiguity.ts'
 import { QUOTE_MODES } from '../../../load/csv-quotes.ts'
 import { dryRunTarget } from './dry-run.ts'
 import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from '../../../load/input.ts'

@@ -1,8 +1,9 @@
-/** The readings that a load takes only if `--accept` names them, since they may be unintended. */
-import { OptionNeeded } from './record.ts'
+/** Ambiguous input stops a load, until an option such as `--accept` says how to read it. */
+import { CliError, EXIT_USAGE, usageError } from '../base/exit.ts'
+import { messageOf } from '../base/message-of.ts'
 import { CENTURY_PIVOT } from './spellings.ts'
 
-/** What each name does. */
+/** What each name of `--accept` does. */
 export const READINGS = {
   expiry: 'applies the field "expiry" to each key, and skips the rows that have expired',
   ttl: 'applies the field "ttl" to each key',
@@ -29,4 +30,17 @@ export interface AcceptOptions {
 export function checkAccepted(name: Reading, { accept }: AcceptOptions, problem: string): void {
   if (accept?.includes(name) !== true)
     throw new OptionNeeded(`${problem}; --accept ${name} ${READINGS[name]}`)
+}
+
+/** Stops the load: the input is ambiguous, and the option may also change the earlier rows. */
+export class OptionNeeded extends CliError {
+  constructor(message: string) {
+    super(EXIT_USAGE, message)
+  }
+}
+
+/** Adds the place to an error, which still stops the load if it did. */
+export function errorAt(place: string, error: unknown): CliError {
+  const message = `${place}: ${messageOf(error)}`
+  return error instanceof OptionNeeded ? new OptionNeeded(message) : usageError(message)
 }
