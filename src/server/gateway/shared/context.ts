@@ -30,7 +30,7 @@ import type { ShardMap } from '../../../placement/map/shard-map.ts'
 import type { CommitBacklog } from '../../common/calls/commit-backlog.ts'
 import type { ClusterState } from '../../common/cluster/cluster-state.ts'
 import type { AccessControl } from '../access/access-control.ts'
-import { boundId } from '../access/bound-ids.ts'
+import { boundId, checkSender } from '../access/bound-ids.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { requestHashOf, type RequestContent } from './request-hash.ts'
@@ -266,9 +266,10 @@ export class GatewayContext {
   /**
    * The id under which shards store this caller's operation; in a secure cluster it is bound to the
    * user. Every id from a request must pass through here.
-   * @throws RingKvError CLOCK_AHEAD, NO_QUORUM
+   * @param sender the user who sent the operation, if the request names one
+   * @throws RingKvError CLOCK_AHEAD, NO_QUORUM, PERMISSION_DENIED
    */
-  storedId(from: Requester, id: OperationId): OperationId {
+  storedId(from: Requester, id: OperationId, sender?: string | null): OperationId {
     const { access, clock, cluster } = this.options
     if (id.expiry > clock.peek() + EXPIRY_MICROS_MAX + maxSkewMicros(cluster.limits)) {
       throw this.futureTimestampError(
@@ -276,6 +277,7 @@ export class GatewayContext {
       )
     }
     if (!access.isSecure) return id
+    checkSender(sender, from.identity!.user)
     return boundId(id, from.identity!.user, cluster.view.clusterVersion.idBinding)
   }
 

@@ -15,7 +15,6 @@ import {
   DEFAULT_KEYSPACE_NAME,
   type KeyspaceRef,
 } from '../../../net/wire/request-context.ts'
-import { checkSender } from '../access/bound-ids.ts'
 import {
   decodeCommit,
   decodeResolveKeys,
@@ -149,8 +148,7 @@ export class GatewayTransactions {
   ): void {
     const { context } = this
     const { version } = context.cluster.view
-    if (context.options.access.isSecure) checkSender(body.user, from.identity!.user)
-    const id = context.storedId(from, decodeOperationId(body.id, from.client))
+    const id = context.storedId(from, decodeOperationId(body.id, from.client), body.user)
     const { tokens, pop, locations } = locateOperation(context, id, body)
     const participants = participantsOf(context.shards, tokens)
     const { transactions } = context.options
