@@ -102,14 +102,24 @@ export function creationOfSimple(packed: string): number | undefined {
   const flags = packed.charCodeAt(0)
   if ((flags & FLAG_RECREATED) === 0) return undefined
   const authorBytes = (flags & FLAG_AUTHOR) === 0 ? -1 : packed.charCodeAt(TIMESTAMP_END)
-  if (authorBytes >= 0x80) return unpackVersion(packed, '').recreatedAt
-  let at = TIMESTAMP_END + 1 + authorBytes
-  let time = 0
-  for (let unit = 1; ; unit *= 0x80) {
-    const byte = packed.charCodeAt(at++)
-    time += (byte & 0x7f) * unit
-    if (byte < 0x80) return time
-  }
+  const at = TIMESTAMP_END + 1 + authorBytes
+  // Nearly always the author is short, and the varint has the eight bytes of a time since 1987.
+  const [low, high] = [u32At(packed, at), u32At(packed, at + 4)]
+  const isUsual =
+    authorBytes < 0x80 && (low & 0x80808080) === ~0x7f7f7f7f && (high & 0x80808080) === ~0x7f7f7fff
+  return isUsual
+    ? varintBits(high) * 2 ** 28 + varintBits(low)
+    : unpackVersion(packed, '').recreatedAt
+}
+
+/** The 28 bits in four bytes of a varint, which were read as a big-endian number. */
+function varintBits(bytes: number): number {
+  return (
+    ((bytes >>> 24) & 0x7f) |
+    ((bytes >>> 9) & 0x3f80) |
+    ((bytes << 6) & 0x1fc000) |
+    ((bytes & 0x7f) << 21)
+  )
 }
 
 /** Estimated memory, in bytes, of a version packed as a string of this length. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
+import { runs } from '../properties.ts'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../src/base/bytes.ts'
 import { timestamp } from '../../src/base/ids.ts'
 import {
@@ -9,6 +10,7 @@ import {
   writeVersion,
 } from '../../src/versions/version-codec.ts'
 import {
+  creationOfSimple,
   isSimple,
   packVersion,
   timestampOf,
@@ -219,6 +221,23 @@ describe('a packed version', () => {
   it('shares a list of many short elements among its readers', () => {
     const packed = packVersion({ ...plain(7), value: list(...Array<string>(400).fill('a')) }, 'x')
     assert.equal(unpackVersion(packed, 'x').value, unpackVersion(packed, 'x').value)
+  })
+
+  it('gives the creation time of a simple version, of any size and after any author', () => {
+    const aTime = fc.oneof(
+      fc.integer({ min: 1, max: 2 ** 53 - 1 }),
+      fc.integer({ min: 2 ** 49, max: 2 ** 51 }),
+    )
+    const anAuthor = fc.constantFrom('', 'ada', 'é'.repeat(63), 'é'.repeat(64))
+    fc.assert(
+      fc.property(aTime, anAuthor, arbitraryValue, (recreatedAt, author, value) => {
+        const packed = packVersion({ ...plain(7), author, value, recreatedAt }, INCARNATION)
+        fc.pre(typeof packed === 'string')
+        assert.ok(isSimple(packed))
+        assert.equal(creationOfSimple(packed), recreatedAt)
+      }),
+      runs(300),
+    )
   })
 
   it('is simple only if its timestamp determines all that a blind write needs', () => {

@@ -11,7 +11,7 @@ import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { hasReadSet, stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
 import type { Steps } from '../evaluation/apply-limits.ts'
-import { visitWithReceipts } from '../evaluation/receipts.ts'
+import { visitOperations } from '../evaluation/receipts.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -84,7 +84,7 @@ export const prepare: CommandDefinition<Prepare> = {
   visit(command, visitor) {
     for (const check of command.reads) visitor.read(check)
     for (const check of command.ranges) visitor.range(check)
-    for (const operation of command.writes) visitWithReceipts(visitor, operation)
+    visitOperations(visitor, command.writes)
   },
   apply: applyPrepare,
 }

@@ -9,7 +9,7 @@ import type { EntryContext } from '../evaluation/entry-context.ts'
 import { hasReadSet, stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
 import type { Steps } from '../evaluation/apply-limits.ts'
 import { writeHeads } from '../evaluation/write-heads.ts'
-import { visitWithReceipts } from '../evaluation/receipts.ts'
+import { visitOperations } from '../evaluation/receipts.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { readCompare, writeCompare, writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -54,8 +54,8 @@ export const transact: CommandDefinition<Transact> = {
     for (const check of command.reads) visitor.read(check)
     for (const check of command.ranges) visitor.range(check)
     for (const compare of command.compares) visitor.read(compare)
-    for (const operation of command.then) visitWithReceipts(visitor, operation)
-    for (const operation of command.otherwise) visitWithReceipts(visitor, operation)
+    visitOperations(visitor, command.then)
+    visitOperations(visitor, command.otherwise)
   },
   apply: applyTransact,
 }

@@ -18,7 +18,7 @@ import { writeOverQuota } from '../evaluation/quota.ts'
 import { countRewrite } from '../evaluation/rewrites.ts'
 import { loadForDelta, writeHead } from '../evaluation/write-heads.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
-import { visitWithReceipts } from '../evaluation/receipts.ts'
+import { visitReceipts } from '../evaluation/receipts.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -48,8 +48,9 @@ export const write: CommandDefinition<Write> = {
     author: reader.utf8(),
     write: readWriteOperation(reader),
   }),
-  visit(command, visitor) {
-    visitWithReceipts(visitor, command.write)
+  visit({ write: operation }, visitor) {
+    visitor.operation(operation)
+    if ('offline' in operation) visitReceipts(visitor, operation, operation.offline)
   },
   apply: applyWrite,
 }

@@ -17,12 +17,15 @@ import { blindVersion } from '../../versions/new-version.ts'
 import type { EditRange, OfflineWrite } from '../../versions/offline-write.ts'
 import { readReceipt, receiptValue } from '../../versions/receipt.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
-import type { CommandVisitor } from '../commands/definition.ts'
 import type { OperationOf, TransactOperation } from '../messages/command.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import { ITEM_WORK } from './apply-limits.ts'
 import type { EntryContext } from './entry-context.ts'
 import type { HeadWrite } from './write-heads.ts'
+
+interface Visitor {
+  operation(operation: TransactOperation): void
+}
 
 const BLIND = { context: new Uint8Array(0), ownDots: [], policy: undefined }
 
@@ -63,11 +66,17 @@ export function newReceipts(
   })
 }
 
-/** Visits an operation, and then its receipts as writes. */
-export function visitWithReceipts(visitor: CommandVisitor, operation: TransactOperation): void {
-  visitor.operation(operation)
-  if (!('offline' in operation)) return
-  for (const range of operation.offline.edits) visitor.operation(receiptWrite(operation, range))
+/** Visits the receipts of an offline write as writes. */
+export function visitReceipts(visitor: Visitor, write: KeyRef, { edits }: OfflineWrite): void {
+  for (const range of edits) visitor.operation(receiptWrite(write, range))
+}
+
+/** Visits operations, each followed by its receipts. */
+export function visitOperations(visitor: Visitor, all: readonly TransactOperation[]): void {
+  for (const operation of all) {
+    visitor.operation(operation)
+    if ('offline' in operation) visitReceipts(visitor, operation, operation.offline)
+  }
 }
 
 /** Stands for the write of a receipt wherever only its place matters. */
