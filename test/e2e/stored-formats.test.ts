@@ -15,6 +15,7 @@ import {
   assertCollection,
   assertDeletions,
   assertLateEdits,
+  assertReceipts,
   readContents,
   type Kvctl,
 } from '../formats/contents.ts'
@@ -164,6 +165,7 @@ describe('stored data of earlier releases', () => {
         if (format >= 11) await assertTypedPlaces(client)
         if (format >= 12) await assertLateEdits(client)
         if (format >= 13) await assertDeletions(client)
+        if (format >= 15) await assertReceipts(client, OfflineSession)
         if (ending === 'killed') await assertKeyIndex(client)
         if (format >= 14) await assertPausedReplacement(kvctl)
         if (format >= 14 && ending === 'stopped') await assertReplacementEnds(kvctl)

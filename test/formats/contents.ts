@@ -12,6 +12,7 @@ import type { SavedByClient } from './fixture.ts'
 export type Kvctl = (...args: string[]) => Promise<string>
 
 const DAY_MS = 86_400_000
+const SOLD = Array.from({ length: 8 }, (_, at) => `sold:${at}`)
 const FILLER_KEYS = 200
 /** Above the size from which a value gets a row of its own. */
 const LARGE_BYTES = 100_000
@@ -151,7 +152,8 @@ export async function assertLateEdits(kv: Sdk.RingKvClient): Promise<void> {
     kv.read(key, { at: (await kv.history(key)).versions.at(-1)!.timestamp })
   const { context, timestamp } = await first('poll')
   for (let device = 8; device > 0; device--) {
-    await kv.put('poll', 1n, { context, actor: `device-${device}`, ownDots: [timestamp + device] })
+    const edit = { actor: `device-${device}`, ownDots: [timestamp + device], keepExpiry: true }
+    await kv.put('poll', 1n, { context, ...edit })
   }
   assert.equal(await kv.getInt('poll'), 8n)
   const stale = { context: (await first('account')).context }
@@ -187,6 +189,34 @@ export async function assertDeletions(kv: Sdk.RingKvClient): Promise<void> {
 export async function writeAndClose(kv: Sdk.RingKvClient): Promise<void> {
   await Promise.all(Array.from({ length: 40 }, (_, at) => kv.put(`visit:${at % 2}`, 'seen')))
   await kv.close()
+}
+
+/**
+ * From format 15 on: receipts, of a commit across shards and of one with a single key. The exports
+ * from before those commits are stored too.
+ */
+export async function writeReceipts(kv: Sdk.RingKvClient): Promise<void> {
+  const exports = []
+  for (const keys of [SOLD, SOLD.slice(0, 1)]) {
+    const session = kv.offlineSession()
+    await session.fetch(kv, keys)
+    for (const key of keys) session.increment(key, 1n)
+    exports.push(session.export())
+    await session.commit(kv)
+  }
+  await kv.put('sold:exports', exports)
+}
+
+/** Commits those exports again. Only the receipts keep their edits from counting twice. */
+export async function assertReceipts(
+  kv: Sdk.RingKvClient,
+  sessions: typeof Sdk.OfflineSession,
+): Promise<void> {
+  const exports = (await kv.get('sold:exports'))!.value as readonly string[]
+  assert.equal(exports.length, 2)
+  for (const saved of exports) await sessions.import(saved).commit(kv)
+  const sold = await Promise.all(SOLD.map((key) => kv.getInt(key)))
+  assert.deepEqual(sold, [2n, ...SOLD.slice(1).map(() => 1n)])
 }
 
 /** From format 10 on: a collection, with index rows from its build and from later writes. */
