@@ -91,7 +91,7 @@ describe('documents in a shard', () => {
     shard.one(single(put('doc', doc(LARGE))))
     for (const [operation, kind] of [
       [patch('test'), 'PATCH_FAILED'],
-      [put('doc', doc({ m: 1 }), { context: NOTHING }), 'written'],
+      [put('doc', doc({ m: 'x' }), { context: NOTHING }), 'written'],
       [put('doc', doc({ n: 9 }), { context: NOTHING }), 'CONFLICT'],
     ] as const) {
       const kinds = shard.run(...times(6, () => single(operation))).map(kindOf)

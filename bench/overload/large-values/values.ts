@@ -36,7 +36,11 @@ function linesOf(bytes: number, side: Side): string {
 const BUILDERS: Record<LargeType, (bytes: number, side: Side) => AnyValueInput> = {
   string: linesOf,
   bytes: (bytes, side) => Buffer.from(linesOf(bytes, side)),
-  list: (bytes, side) => changed(side, bytes / ELEMENT_BYTES, elementAt),
+  list(bytes, side) {
+    const elements = changed(side, bytes / ELEMENT_BYTES, elementAt)
+    // A removal merges however often it is sent, whereas a second replacement would conflict.
+    return side === 'mine' ? elements.slice(0, -1) : elements
+  },
   json(bytes, side) {
     const texts = changed(side, bytes / MEMBER_BYTES, (index) => textOf(index, MEMBER_BYTES - 14))
     const members = texts.map(

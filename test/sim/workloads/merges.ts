@@ -105,13 +105,7 @@ export class Merges implements Workload {
 
   /** Likewise, but as a plain put, which fails after a concurrent write under either policy. */
   private async swap(worker: Worker, key: number): Promise<void> {
-    await this.write(
-      worker,
-      `swapped-${key}`,
-      this.swaps[key]!,
-      1n,
-      worker.random.float() < 0.5 ? 'abort' : 'auto',
-    )
+    await this.write(worker, `swapped-${key}`, this.swaps[key]!, 1n, key === 0 ? 'auto' : 'abort')
   }
 
   private async write(
