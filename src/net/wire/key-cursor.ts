@@ -1,6 +1,6 @@
 /**
- * The cursor of a scan in key order or of a query. It names no shard, so it survives splits and
- * works on any node. Applications hand it to their own users, so every part of it is checked.
+ * The cursor of a scan in key order, a query or a count. It names no shard, so it survives splits
+ * and works on any node. Applications hand it to their own users, so every part of it is checked.
  *
  * The checksum detects damage, not forgery. A forged key can only narrow the range of the request,
  * and a forged timestamp reads history that the request's user may read anyway.
@@ -26,6 +26,11 @@ const KINDS = {
     version: 7,
     issuer: 'a query',
     other: "another query: repeat that query's collection, index, filter and partition",
+  },
+  count: {
+    version: 8,
+    issuer: 'a count',
+    other: "another count: repeat that count's prefix or index, filter and partition",
   },
 }
 const CHECKSUM_BYTES = 4
@@ -115,7 +120,7 @@ export function decodeKeyCursor(scope: CursorScope, bytes: Uint8Array): KeyCurso
     const isIntact = new ByteReader(bytes, body.length).u32be() === checksumOfBytes(body)
     const reader = new ByteReader(body)
     const version = reader.u8()
-    const isLegacy = scope.kind === 'query' && version === LEGACY_QUERY_VERSION
+    const isLegacy = scope.kind !== 'scan' && version === LEGACY_QUERY_VERSION
     if (!isIntact || (version !== KINDS[scope.kind].version && !isLegacy))
       throw new MalformedBytes('checksum')
     checkScope(scope, reader)

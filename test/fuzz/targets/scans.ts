@@ -45,7 +45,7 @@ function selection(method: 'Query' | 'Count'): Target {
       if (request instanceof UndecodableRequest) throw request.error
       return method === 'Query'
         ? decodeQuery(WITH_COLLECTION, request, 'fuzz')
-        : decodeCount(WITH_COLLECTION, request)
+        : decodeCount(WITH_COLLECTION, request, '')
     },
   }
 }

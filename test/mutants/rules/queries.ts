@@ -11,6 +11,14 @@ export const QUERIES: MutantGroup = {
   title: 'Queries',
   mutants: [
     {
+      name: 'count-continues-in-another-snapshot',
+      rule: 'a count continues from its cursor at the timestamp of its first request',
+      where: 'src/server/gateway/codec/query-codec.ts',
+      find: '...rest, at: cursor.at }',
+      put: '...rest }',
+      caughtBy: { tests: ['test/server/gateway/read/long-counts.test.ts'] },
+    },
+    {
       name: 'query-without-whole-prefix',
       rule: "a query needs the read permission on the collection's whole prefix",
       where: 'src/server/gateway/access/request-table.ts',
@@ -45,17 +53,17 @@ export const QUERIES: MutantGroup = {
     {
       name: 'count-ends-after-a-round',
       rule: 'a count goes on until it has reached its limit or the end',
-      where: LOOP,
-      find: 'return hasMore',
-      put: 'return false',
+      where: 'src/server/gateway/read/count-progress.ts',
+      find: 'this.left === 0 || completeTo === undefined',
+      put: 'this.left >= 0 || completeTo === undefined',
       caughtBy: GATEWAY,
     },
     {
       name: 'count-passes-its-limit',
       rule: 'a count never exceeds its limit',
-      where: LOOP,
-      find: 'limit - count), PAGE_BYTES),\n    take: (merge) => {\n      count = Math.min(limit, ',
-      put: 'limit), PAGE_BYTES),\n    take: (merge) => {\n      count = Math.min(Infinity, ',
+      where: 'src/server/gateway/read/count-progress.ts',
+      find: 'this.count.limit - this.counted',
+      put: 'Infinity',
       caughtBy: GATEWAY,
     },
     {

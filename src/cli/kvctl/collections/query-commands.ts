@@ -92,6 +92,8 @@ export function addCountCommand(program: KvctlCommand): void {
       `
 ${VALUES_HELP}
 
+A count takes as long as it needs, unless you set --timeout.
+
 Examples:
   kvctl count issues
   kvctl count issues mine --equals ada --equals open
@@ -104,7 +106,8 @@ Examples:
         index: string | undefined,
         flags: CountFlags,
       ) => {
-        const scope = scopeOf(flags)
+        const isLimited = program.getOptionValueSource('timeout') === 'cli'
+        const scope = { ...scopeOf(flags), ...(isLimited && { timeoutMs: session.timeoutMs }) }
         const isByIndex = index !== undefined || FILTER_FLAGS.some((name) => name in flags)
         if (isByIndex && (index === undefined || flags.prefix !== undefined)) {
           throw usageError('a filter needs a collection and one of its indexes, and no --prefix')

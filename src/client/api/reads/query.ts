@@ -1,6 +1,7 @@
 /** Queries and counts by the index of a collection, and counts of a prefix. */
 import { describeTyped } from '../../../base/describe-value.ts'
-import { invalid, RingKvError } from '../../../base/errors.ts'
+import { countAdvice, hasCountAdvice } from '../../../base/count-advice.ts'
+import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { WireRequest, WireResponse } from '../../dispatch/session.ts'
@@ -20,6 +21,8 @@ import { boundBytes, checkLimit, checkPageRows, isReverse } from './scan-request
 
 const LIMIT_DEFAULT = 100
 const PAGE_ROWS_DEFAULT = 1000
+/** A request of a count that fails with fewer milliseconds than this says nothing of the node. */
+const COUNT_REQUEST_MS_MIN = 1000
 
 /** The value of an indexed field. It is converted as in a document, so a `Date` is its ISO text. */
 export type IndexValue = JsonData | object
@@ -87,13 +90,13 @@ export interface QueryPage<V = KeyedEntry['value']> {
   readonly readAt: number
 }
 
-/** Options of `count` with an index. */
+/** Options of `count` with an index. `timeoutMs` limits the whole count. */
 export interface CountOptions extends QueryFilter, PartitionOption, KeyspaceOptions {
   /** Stop counting at this number. Default: no limit. */
   readonly limit?: number
 }
 
-/** Options of `count` without an index. */
+/** Options of `count` without an index. `timeoutMs` limits the whole count. */
 export interface CountPrefixOptions extends PartitionOption, KeyspaceOptions {
   /** Only keys with this prefix. Default: any. */
   readonly prefix?: KeyInput
@@ -124,11 +127,11 @@ export type SendRead = <Result>(
 ) => Promise<Result>
 
 /** A list must show what this client has just written, even if the gateway's clock is behind. */
-function sendNow(core: ClientCore, options: CallOptions): SendRead {
+function sendNow(core: ClientCore, options: CallOptions, endMs = Infinity): SendRead {
   return (requestAt, route, decode) => {
     const request = requestAt({ floor: core.dispatcher.newestWriteTimestamp })
     const invocation = { kind: 'read', request, ...route } as const
-    return core.invoke(invocation, core.deadline(options), options.signal, decode)
+    return core.invoke(invocation, Math.min(endMs, core.deadline(options)), options.signal, decode)
   }
 }
 
@@ -202,7 +205,7 @@ export async function count(
   core: ClientCore,
   name: IndexName | undefined,
   options: CountOptions & CountPrefixOptions,
-  send = sendNow(core, options),
+  sendInTransaction?: SendRead,
 ): Promise<number> {
   const limit = checkLimit(options.limit)
   const request = {
@@ -212,13 +215,37 @@ export async function count(
     limit: limit === Infinity ? 0 : limit,
     ...partitionField(core, options),
   }
-  const counted = await send(
-    (time) => ({ [request.partitionOf ? 'countPartition' : 'count']: { ...request, ...time } }),
-    routeOf(request),
-    (response) => response.count?.count ?? 0,
-  )
+  const kind = request.partitionOf ? 'countPartition' : 'count'
+  const endMs = options.timeoutMs === undefined ? Infinity : core.deadline(options)
+  let counted = 0
+  let cursor = new Uint8Array()
+  do {
+    const leftMs = endMs - core.dispatcher.nowMs()
+    const send = sendInTransaction ?? sendNow(core, options, endMs)
+    await send(
+      (time) => ({ [kind]: { ...request, ...time, partial: true, cursor } }),
+      routeOf(request),
+      (response) => {
+        counted = response.count?.count ?? 0
+        cursor = new Uint8Array(response.count?.cursor ?? [])
+      },
+    ).catch((error: unknown) => {
+      throw countFailed(error, counted, leftMs)
+    })
+  } while (cursor.length > 0)
   if (counted === 0) await checkEmptyPartition(core, { ...options, ...name })
   return counted
+}
+
+/** @param leftMs of the caller's timeout, when the last request was sent */
+function countFailed(error: unknown, counted: number, leftMs: number): unknown {
+  if (!hasCode(error, 'DEADLINE', 'NO_QUORUM')) return error
+  // Each request uses half of the time that is left, so the last one has too little for any node.
+  if (counted > 0 && leftMs < COUNT_REQUEST_MS_MIN)
+    return new RingKvError('DEADLINE', `timed out; ${countAdvice(counted)}`)
+  const isSlow = error.code === 'DEADLINE' || counted > 0
+  if (isSlow && !hasCountAdvice(error.message)) error.message += `; ${countAdvice(counted)}`
+  return error
 }
 
 export function readPage(

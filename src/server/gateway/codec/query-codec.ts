@@ -4,7 +4,7 @@
  */
 import type { Collection, FieldType, Index } from '../../../model/collections.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { endOfPrefix, timestamp, type Timestamp } from '../../../base/ids.ts'
+import { endOfPrefix, timestamp, type Key, type Timestamp } from '../../../base/ids.ts'
 import { documentBytesMax } from '../../../base/size-limits.ts'
 import { refuseIgnoredTag } from '../../../model/partition-name.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -29,7 +29,13 @@ import type { IndexQuery, ValueBound } from '../../../versions/indexes/types.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { describePointer, pathOf } from '../../../versions/json/text.ts'
 import type { Authorizer } from '../access/authorizer.ts'
-import { decodeKeyCursor, queryScope } from '../../../net/wire/key-cursor.ts'
+import { rangeAfterKey } from '../access/scan-bounds.ts'
+import {
+  decodeKeyCursor,
+  encodeKeyCursor,
+  queryScope,
+  type CursorScope,
+} from '../../../net/wire/key-cursor.ts'
 import { decodeScan, partitionFields, SCAN_ROWS_MAX, type ScanPage } from './read-codec.ts'
 
 type QueryRequest = wire.QueryRequest.$Properties
@@ -51,6 +57,8 @@ const VALUES_OF: Record<FieldType, string> = {
 const QUERY_ROWS_DEFAULT = 100
 /** The rows that a count reads in one round. It reserves memory for that many. */
 const COUNT_ROWS = 2000
+/** The size of the number in the cursor of a count. */
+const COUNTED_BYTES = 6
 /**
  * How long a query waits for an unknown index, in milliseconds. It can be short, because the
  * members of the placement group announce a definition to every node at once.
@@ -102,14 +110,53 @@ export function decodeQuery(
   return { page, floor: timestamp(Math.max(request.floor ?? 0, cursor?.at ?? 0)) }
 }
 
-/**
- * The first page of the keys to count.
- * @throws RingKvError KEY_INVALID, and as `decodeQuery`
- */
+export interface Count extends QueryPage {
+  /** `Infinity` = none. */
+  readonly limit: number
+  /** The result of the requests that led to the cursor. */
+  readonly counted: number
+  readonly isPartial: boolean
+}
+
+/** @throws RingKvError KEY_INVALID, and as `decodeQuery` */
 export function decodeCount(
   context: RequestContext,
   request: wire.CountRequest.$Properties,
+  clusterId: string,
   authorizer?: Authorizer,
+): Count {
+  const { page, floor } = firstPageOfCount(context, request, clusterId, authorizer)
+  const options = { limit: request.limit || Infinity, isPartial: request.partial === true }
+  const bytes = Buffer.from(bytesOf(request.cursor))
+  if (bytes.length === 0) return { page, floor, counted: 0, ...options }
+  const counted = bytes.length > COUNTED_BYTES ? bytes.readUIntBE(0, COUNTED_BYTES) : 0
+  const cursor = decodeKeyCursor(countScope(page, counted), bytes.subarray(COUNTED_BYTES))
+  if (page.at !== 0 && page.at !== cursor.at)
+    throw invalid(`the cursor continues the snapshot at ${cursor.at}: omit the read timestamp`)
+  if (counted >= options.limit) throw invalid("the cursor is beyond the limit: repeat its count's")
+  const rest = page.query
+    ? { query: { ...page.query, after: cursor.key, isLegacy: cursor.isLegacy } }
+    : rangeAfterKey(page, cursor.key, false)
+  return { page: { ...page, ...rest, at: cursor.at }, floor, counted, ...options }
+}
+
+/** The number counted so far, and then a cursor of a scan or query that is valid only with it. */
+export function encodeCountCursor(page: ScanPage, key: Key, counted: number): Buffer {
+  const number = Buffer.alloc(COUNTED_BYTES)
+  number.writeUIntBE(counted, 0, COUNTED_BYTES)
+  const cursor = { key, at: page.at, isLegacy: page.query?.isLegacy }
+  return Buffer.concat([number, encodeKeyCursor(countScope(page, counted), cursor)])
+}
+
+function countScope({ cursorScope }: ScanPage, counted: number): CursorScope {
+  return { ...cursorScope!, kind: 'count', bounds: [...cursorScope!.bounds, `${counted}`] }
+}
+
+function firstPageOfCount(
+  context: RequestContext,
+  request: wire.CountRequest.$Properties,
+  clusterId: string,
+  authorizer: Authorizer | undefined,
 ): QueryPage {
   const {
     keyspace = '',
@@ -129,12 +176,12 @@ export function decodeCount(
     limit: Math.min(request.limit || Infinity, COUNT_ROWS),
   }
   if (!collection && !index && !filter) {
-    const page = decodeScan(context, { ...rows, prefix, keyOrder: true })
+    const page = decodeScan(context, { ...rows, prefix, keyOrder: true }, clusterId)
     refuseIgnoredTag(optionalKeyOf(context, partitionOf), page.rule)
     return { page, floor: timestamp(floor ?? 0) }
   }
   if (prefix?.length) throw invalid('count by a prefix or by an index, not by both')
-  return decodeQuery(context, { ...rows, collection, index, filter, floor }, '', authorizer)
+  return decodeQuery(context, { ...rows, collection, index, filter, floor }, clusterId, authorizer)
 }
 
 /** The keyspace of the request, if it has the request's index. */

@@ -14,6 +14,8 @@ import { encodeRow, type ScanPage } from '../codec/read-codec.ts'
 import { rangeAfterKey } from '../access/scan-bounds.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
+import type { Count } from '../codec/query-codec.ts'
+import { CountProgress } from './count-progress.ts'
 import { OrderedMerge } from './ordered-merge.ts'
 import { OrderedRound, type Remainder } from './ordered-round.ts'
 import type { PageReads } from './page-reads.ts'
@@ -32,7 +34,7 @@ interface Consumer {
   /** Takes the rows of a round. Returns whether it wants more, if there are any. */
   take(merge: OrderedMerge): boolean
   /** @param completeTo undefined = there are no more rows */
-  end(completeTo: Key | undefined): void
+  end?(completeTo: Key | undefined): void
 }
 
 /** The page must have a timestamp and `cursorScope`. */
@@ -82,48 +84,35 @@ function queriedIndex({ query, token, at }: ScanPage): wire.CollectionIndex.$Pro
   return { prefix: keyBytes(query.prefix), fields: [...query.fields], types }
 }
 
-/** Counts the rows of the page and of all that follow it, up to `limit`. */
-export function countOrdered(reads: PageReads, limit: number): void {
+/** Counts the rows of the page and of all that follow it, up to the limit. */
+export function countOrdered(reads: PageReads, count: Count): void {
   const { page } = reads
-  let count = 0
+  const progress = new CountProgress(reads, count)
   readRounds(reads, {
     held: [],
     // A count up to one page gains nothing from a complete walk.
-    isCount: page.mayWalk === true && page.token !== undefined && limit > page.limit,
-    newMerge: () => new OrderedMerge(false, Math.min(page.limit, limit - count), PAGE_BYTES),
-    take: (merge) => {
-      count = Math.min(limit, count + merge.rows.length + merge.omitted)
-      reads.timeoutAdvice = `the count had reached ${count}: set a limit, or a longer timeout`
-      // A write could otherwise make a long count start again when it is nearly done.
-      const hasMore = count < limit && merge.completeTo !== undefined
-      if (hasMore && reads.timestamp.currentAt) reads.abandonTimestamp()
-      return hasMore
-    },
-    end: () => respondWithCount(reads, count),
+    isCount: page.mayWalk === true && page.token !== undefined && count.limit > page.limit,
+    newMerge: () => new OrderedMerge(false, Math.min(page.limit, progress.left), PAGE_BYTES),
+    take: (merge) => progress.add(merge.rows.length + merge.omitted, merge.completeTo),
   })
 }
 
 /** Counts keys by scanning their partition, since the key index mixes it with all others. */
-export function countPartition(reads: PageReads, limit: number): void {
+export function countPartition(reads: PageReads, count: Count): void {
   const { keyspace, token, start, end, isOfPartition } = reads.page
   const scan = { kind: 'scan', keyspace, token, start, end, keysOnly: true } as const
-  const readAfter = (after: Position | undefined, before: number): void => {
-    const rows = { limit: Math.min(reads.page.limit, limit - before), maxBytes: PAGE_BYTES }
+  const progress = new CountProgress(reads, count)
+  const readAfter = (after: Position | undefined): void => {
+    const rows = { limit: Math.min(reads.page.limit, progress.left), maxBytes: PAGE_BYTES }
     reads.read(token!, { ...scan, ...rows, after, at: reads.page.at }, (reply) => {
       if (reply instanceof RingKvError) reads.fail(reply)
       else if (reads.adoptTimestamp(reply.readAt)) {
-        const count = before + reply.rows.filter(({ key }) => isOfPartition(key)).length
-        if (reply.next === undefined || count === limit) respondWithCount(reads, count)
-        else readAfter(reply.next, count)
+        const found = reply.rows.filter(({ key }) => isOfPartition(key))
+        if (progress.add(found.length, reply.next?.key)) readAfter(reply.next)
       }
     })
   }
-  reads.whenRoomFor(1, () => readAfter(undefined, 0))
-}
-
-function respondWithCount(reads: PageReads, count: number): void {
-  const { at: readAt, keyspace: keyspaceId } = reads.page
-  reads.respond({ count: { count, readAt, keyspaceId } })
+  reads.whenRoomFor(1, () => readAfter(undefined))
 }
 
 function readRounds(reads: PageReads, consumer: Consumer): void {
@@ -134,7 +123,7 @@ function readRounds(reads: PageReads, consumer: Consumer): void {
     const { held: earlierRows, isCount } = consumer
     new OrderedRound(reads, { rest, tokens, growth, merge, earlierRows, isCount }, () => {
       const { completeTo } = merge
-      if (!consumer.take(merge) || completeTo === undefined) consumer.end(completeTo)
+      if (!consumer.take(merge) || completeTo === undefined) consumer.end?.(completeTo)
       else {
         const next = remainderAfter(rest, completeTo, reverse)
         readRound(next, merge.unfinished(), merge.isFull ? 1 : growth * 2)

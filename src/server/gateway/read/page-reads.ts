@@ -29,8 +29,8 @@ export class PageReads {
   readonly timestamp: PageTimestamp
   /** Ends with the request. */
   readonly turn: Turn | undefined
-  readonly startMs: number
-  readonly deadlineMs: number
+  startMs: number
+  deadlineMs: number
   isFinished = false
   /** Why the page may be slow, for the error at its deadline. */
   timeoutAdvice: string | undefined
@@ -72,6 +72,14 @@ export class PageReads {
   /** Whether half of the request's time has passed, so that the page should end soon. */
   get isLate(): boolean {
     return this.context.options.monotonic.monotonicMs() >= (this.startMs + this.deadlineMs) / 2
+  }
+
+  /** Gives a request without a timeout the node's once more, if its caller is still waiting. */
+  renewDeadline(): boolean {
+    if (this.request.timeoutMs > 0 || !this.from.connected) return false
+    this.startMs = this.context.options.monotonic.monotonicMs()
+    this.deadlineMs = this.context.deadlineOf(this.request)
+    return true
   }
 
   /** Calls `start` once there is room for this many full replies. */

@@ -128,10 +128,14 @@ export class GatewayReads {
     const { cluster } = this.context
     requireFeature(cluster.view, body.collection ? 'collections' : 'keyIndex', 'a count')
     this.checkPartition(request, body)
-    const limit = body.limit || Infinity
-    const page = decodeCount(cluster, body, this.authorizerOf(from))
-    const count = request.countPartition && !page.page.query ? countPartition : countOrdered
-    this.readNow(from, request, page, (reads) => count(reads, limit))
+    const count = decodeCount(
+      cluster,
+      body,
+      this.context.options.clusterId,
+      this.authorizerOf(from),
+    )
+    const run = request.countPartition && !count.page.query ? countPartition : countOrdered
+    this.readNow(from, request, count, (reads) => run(reads, count))
   }
 
   /** A partition has its own kinds of requests, because an older node would ignore a new field. */

@@ -133,7 +133,7 @@ export class Exchange implements TicketOwner {
    * Sends a request to the gateway. Rejects with its error.
    * @param use converts the response. It runs in the scope of the request, so that a bug in it does
    *   not make an applied write look as if it had failed
-   * @param timeoutMs 0 = none, for the poll of a watch
+   * @param timeoutMs 0 = none, for a count or the poll of a watch
    */
   ask<Body extends RequestBody, Result>(
     body: Body,

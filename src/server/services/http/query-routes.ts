@@ -5,10 +5,12 @@ import { FilterReader } from '../../../model/filter-reader.ts'
 import type { Sliced } from '../../../base/sliced.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { collectionNamed } from '../../../placement/state/collections.ts'
+import { bytesOfBase64 } from '../../../versions/json/notation.ts'
 import { JsonReader } from '../../../versions/json/reader.ts'
 import { canonicalValue } from '../../gateway/codec/query-codec.ts'
 import { checkEmptyPartition, partitionKeyOf, prefixOf } from './collection-prefix.ts'
 import type { Exchange } from './exchange.ts'
+import { opaqueText } from './notation.ts'
 import { pageReply } from './page-reply.ts'
 import { JSON_TYPE, jsonReply } from './replies.ts'
 import { countQuery, indexQuery } from './request-schemas.ts'
@@ -49,7 +51,7 @@ export const countRoute: Route<CountQuery> = {
   response: { [JSON_TYPE]: responses.counted },
   handle: async (call) => {
     const { exchange, keyspace, query } = call
-    const { prefix, limit = 0 } = query
+    const { prefix, limit = 0, partial = false } = query
     const reader = readerOf(exchange, keyspace, query)
     const selection = await exchange.sliced(selectionOf(query, reader))
     const keys =
@@ -57,20 +59,19 @@ export const countRoute: Route<CountQuery> = {
         ? { collection: '', prefix: await prefixOf(call) }
         : { prefix: bytesOfParameter(prefix) }
     const partitionOf = partitionKeyOf(call)
-    const request = { keyspace, ...selection, ...keys, partitionOf, limit }
+    const cursor = bytesOfBase64(reader.cursor, 'cursor')
+    const request = { keyspace, ...selection, ...keys, partitionOf, limit, partial, cursor }
     const kind = partitionOf ? 'countPartition' : 'count'
-    const { count, readAt } = await exchange.ask(kind, request, (reply) => reply.count!)
+    const timeoutMs = partial || query.timeoutMs !== undefined ? exchange.leftMs : 0
+    const counted = await exchange.ask(kind, request, (reply) => reply.count!, timeoutMs)
+    const next = reader.nextCursor(opaqueText(counted.cursor)) ?? undefined
     reader.check()
-    if (!count) await checkEmptyPartition(call)
-    return jsonReply({ count: count ?? 0, readAt: readAt ?? 0 })
+    if (!counted.count && next === undefined) await checkEmptyPartition(call)
+    return jsonReply({ count: counted.count ?? 0, readAt: counted.readAt ?? 0, cursor: next })
   },
 }
 
-function readerOf(
-  { options }: Exchange,
-  keyspace: string,
-  query: CountQuery & { readonly cursor?: string | undefined },
-): FilterReader {
+function readerOf({ options }: Exchange, keyspace: string, query: CountQuery): FilterReader {
   const collection = collectionNamed(
     options.cluster.view.keyspaceNamed(keyspace) ?? {},
     query.collection ?? '',

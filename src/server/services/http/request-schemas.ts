@@ -166,6 +166,10 @@ export const countQuery = plainQuery.extend({
   index: index.optional(),
   ...filterParameters,
   limit: limit(Number.MAX_SAFE_INTEGER, 'Stop counting at this number. Default: no limit.'),
+  partial: flag(
+    'Respond after half of the time limit, with a cursor if the count is not complete.',
+  ),
+  cursor: text('From the previous response. Repeat the other parameters of its request.'),
 })
 
 export const historyQuery = keyQuery.extend({

@@ -96,7 +96,14 @@ export const queryPage = page.extend({
     .describe('Continues the query at a new timestamp; null at its end.'),
 })
 
-export const counted = z.object({ count, readAt: timestamp })
+export const counted = z.object({
+  count,
+  readAt: timestamp,
+  cursor: z
+    .string()
+    .describe('Only with partial: the count is not complete, and continues from here.')
+    .optional(),
+})
 
 export const history = z.object({
   rows: z.array(row).describe('Newest first.'),
