@@ -173,8 +173,9 @@ describe('unknown outcomes that never stop', () => {
     const doubts = await abortWrites(kv)
     const left = await settled()
     assert(left >= ABORTED && left <= OUTCOMES_MAX, `${left} outcomes`)
-    // The engine has the rows by then, so the restart loads them.
+    // The restart then loads the rows, instead of replaying the log.
     await cluster.time.pass(10_000)
+    for (const { node } of cluster.all) await cluster.waitFor(node.environment.engine.flush())
     for (const { id } of cluster.all) cluster.crash(id)
     for (const { id } of cluster.all) await cluster.start(id)
     await cluster.ready()

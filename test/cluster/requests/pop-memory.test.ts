@@ -47,6 +47,7 @@ async function start(isCached: boolean): Promise<RigNode> {
   for (const key of LISTS) await cluster.waitFor(kv.put(key, ['first', ...elements]))
   await cluster.time.pass(10_000)
   if (!isCached) {
+    for (const { node } of cluster.all) await cluster.waitFor(node.environment.engine.flush())
     for (const { id } of cluster.all) cluster.crash(id)
     for (const { id } of cluster.all) await cluster.start(id)
     await cluster.ready()

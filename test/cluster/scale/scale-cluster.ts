@@ -8,6 +8,8 @@ import { RigCluster } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
 import { Traffic, type Rates } from './traffic.ts'
 
+/** All nodes are on one host, or placement would treat each host as a machine. */
+const JOINING_PORTS = 20_000
 const ZONES = 3
 /** The conditions visit every node, so they are not checked after every task. */
 const CHECK_EVERY_MS = 100
@@ -96,7 +98,9 @@ export class ScaleCluster {
     const seeds = rig.all.slice(0, ZONES).map(({ address }) => address)
     return Array.from({ length: count }, () => {
       const number = rig.all.length + 1
-      return rig.addJoiningNode(`127.0.0.2:${number}`, seeds, { labels: labelsOf(number) })
+      return rig.addJoiningNode(`127.0.0.1:${JOINING_PORTS + number}`, seeds, {
+        labels: labelsOf(number),
+      })
     })
   }
 

@@ -239,7 +239,7 @@ export const COMMIT: MutantGroup = {
       where: 'src/shard/state/outcomes.ts',
       find: 'const isKept of [true, false]',
       put: 'const isKept of [false, true]',
-      caughtBy: { tests: ['test/cluster/requests/last-marks.test.ts'] },
+      caughtBy: { tests: ['test/shard/state/outcomes.test.ts'] },
     },
     {
       name: 'id-kept-behind-mark',
