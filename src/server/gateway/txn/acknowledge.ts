@@ -5,7 +5,7 @@ import type { Requester } from '../../../net/session/request-handler.ts'
 import { decodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import { locateOperation } from '../txn/transactions.ts'
+import { locateOperation } from './transactions.ts'
 
 /** Does not wait until the shards have the marks, because a lost one only lets outcomes expire. */
 export function acknowledge(
