@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import type { PartitionRule } from '../../src/model/token.ts'
-import { partitionProblem } from '../../src/client/api/reads/partition-bounds.ts'
+import { checkPartition } from '../../src/client/api/reads/partition-bounds.ts'
 
 const KEY: PartitionRule = { kind: 'key' }
 const FIRST: PartitionRule = { kind: 'first', parts: 2, separator: ':' }
 
-function warnsOf(options: Record<string, string>, rule: PartitionRule): boolean {
+function check(options: Record<string, string>, rule: PartitionRule): void {
   const bounds = Object.entries(options).map(([name, key]) => [name, Buffer.from(key)] as const)
-  return partitionProblem(Object.fromEntries(bounds), rule, false) !== undefined
+  checkPartition(Object.fromEntries(bounds), rule)
 }
 
 describe('the option partitionOf', () => {
-  it('causes a warning if it leaves out keys of the range, even if some were found', () => {
+  it('is refused if it leaves out keys of the range', () => {
     for (const [options, rule] of [
       [{ prefix: 'issue:', partitionOf: 'issue:1' }, KEY],
       [{ prefix: 'issue:', partitionOf: 'issue:' }, KEY],
@@ -22,11 +22,11 @@ describe('the option partitionOf', () => {
       [{ prefix: 'user:', partitionOf: 'user:17' }, FIRST],
       [{ prefix: 'user:', partitionOf: 'user:' }, FIRST],
     ] as const) {
-      assert(warnsOf(options, rule), JSON.stringify(options))
+      assert.throws(() => check(options, rule), { code: 'KEY_INVALID' }, JSON.stringify(options))
     }
   })
 
-  it('causes no warning if it agrees with the range', () => {
+  it('is accepted if it agrees with the range', () => {
     for (const [options, rule] of [
       [{ prefix: 'order:', partitionOf: 'order:{ada}:1' }, KEY],
       [{ prefix: 'order:', partitionOf: 'ada' }, KEY],
@@ -38,7 +38,7 @@ describe('the option partitionOf', () => {
       [{ prefix: '{a}', partitionOf: '{b}' }, { kind: 'all' }],
       [{ prefix: 'a', partitionOf: 'a' }, { kind: 'all' }],
     ] as const) {
-      assert(!warnsOf(options, rule), JSON.stringify(options))
+      assert.doesNotThrow(() => check(options, rule), JSON.stringify(options))
     }
   })
 })

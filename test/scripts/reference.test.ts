@@ -57,7 +57,7 @@ describe('reference pages', () => {
 
   it('show each overload of a method, but none that exists only for the compiler', () => {
     const text = readFileSync('docs/reference/sdk.md', 'utf8')
-    for (const name of ['kv.watch', 'kv.count', 'collection.put', 'collection.get'])
+    for (const name of ['kv.watch', 'kv.count', 'collection.put', 'collection.delete'])
       assert.equal(text.match(new RegExp(`^${name}[(<]`, 'gm'))?.length, 2, name)
     assert.doesNotMatch(text, /<_V\b/)
   })

@@ -160,8 +160,8 @@ describe('a work queue', () => {
     const id = await run(queue.enqueue('old'))
     await receive()
     const replacing = setup.first.client.transact((tx) => {
-      const get = tx.get.bind(tx)
-      sinon.stub(tx, 'get').callsFake(async (key, options) => {
+      const get = tx.stepGet.bind(tx)
+      sinon.stub(tx, 'stepGet').callsFake(async (key, options) => {
         if (String(key).startsWith(KEYS.active))
           await setup.second.client.mergePatch(key, { id: 'other' })
         return get(key, options)

@@ -57,7 +57,7 @@ describe('data that exceeds lowered limits', () => {
     assert.equal(await run(kv.listWait(long('list'))), true)
     assert.equal(await run(kv.transact((tx) => tx.getString(key))), TEXT)
     const all = ['document', 'list', 'text'].map(long)
-    assert.deepEqual(await run(keysOf(kv.scan({ prefix: PREFIX }))), all)
+    assert.deepEqual(await run(keysOf(kv.scan({ prefix: PREFIX, order: 'ring' }))), all)
     assert.deepEqual(await run(keysOf(kv.scan({ partitionOf: key, start: key }))), [key])
     const { timestamp } = (await run(kv.get(key)))!
     assert.equal((await run(kv.history(key))).versions[0]?.value, TEXT)
@@ -74,7 +74,7 @@ describe('data that exceeds lowered limits', () => {
     assert.equal(await run(kv.get(list)), undefined)
     await run(kv.deleteRange({ partitionOf: list, prefix: long('d') }))
     await run(kv.deletePrefix(long('t')))
-    assert.deepEqual(await run(keysOf(kv.scan({ prefix: PREFIX }))), [])
+    assert.deepEqual(await run(keysOf(kv.scan({ prefix: PREFIX, order: 'ring' }))), [])
   })
 
   it('can be compared, scanned and deleted by transactions', async () => {
@@ -90,7 +90,7 @@ describe('data that exceeds lowered limits', () => {
         for (const other of ['a', 'b', 'c', 'd']) tx.put(other, 1n)
       }),
     )
-    assert.deepEqual(await run(keysOf(kv.scan({ prefix: PREFIX }))), [])
+    assert.deepEqual(await run(keysOf(kv.scan({ prefix: PREFIX, order: 'ring' }))), [])
   })
 
   it('is refused as new data', async () => {

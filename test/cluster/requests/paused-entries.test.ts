@@ -54,7 +54,7 @@ describe('an entry that pauses', () => {
     const watching = new Watching(cluster, 1, { from: before })
     const scanned = async (options = {}) => {
       const values = new Map<string, unknown>()
-      for await (const row of kv.scan({ prefix: 'key-', ...options }))
+      for await (const row of kv.scan({ prefix: 'key-', order: 'ring', ...options }))
         values.set(row.key, row.value)
       return KEYS.map((key) => values.get(key))
     }

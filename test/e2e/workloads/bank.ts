@@ -122,7 +122,7 @@ export class Bank extends Workload {
 
   private async byScan(kv: RingKvClient): Promise<(bigint | undefined)[]> {
     const balances: bigint[] = []
-    for await (const { value } of kv.scan({ prefix: this.prefix, pageRows: 2 })) {
+    for await (const { value } of kv.scan({ prefix: this.prefix, order: 'ring', pageRows: 2 })) {
       if (typeof value === 'bigint') balances.push(value)
     }
     return balances
