@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import sinon from 'sinon'
 import { exitCodeOf } from '../../src/base/exit.ts'
 import { splitWords } from '../../src/cli/kvctl/keys/shell-words.ts'
 import { describeError } from '../../src/cli/kvctl/output/describe-error.ts'
@@ -372,7 +371,7 @@ describe('kvctl with documents', () => {
     assert.match(await kvctl('watch --collection cities --initial --limit 1'), /put +city:1 /)
   })
 
-  it('reads bounds by type, shows the indexed fields, and warns of likely mistakes', async () => {
+  it('reads bounds by type, shows the indexed fields, and refuses likely mistakes', async () => {
     await kvctl(
       'collection define shops --prefix shop: --index zip=string:/zip,time:/at --index at=/at --wait',
     )
@@ -383,14 +382,10 @@ describe('kvctl with documents', () => {
     )
     assert.equal(await kvctl('count shops zip --equals 10115 --gte 2020-03-01'), '0')
     await kvctl('count shops zip --equals 10115 --gte soon', 2)
-    const write = sinon.stub(process.stderr, 'write')
-    try {
-      await kvctl('count shops at --gte -1h')
-      await kvctl('count shops zip --gte -1h')
-      await kvctl("collection define shops --index 'late=/at desc'")
-    } finally {
-      write.restore()
-    }
-    assert.match(write.args.join(''), /^.*as text.*\n.*with equals\n.*"reverse"\n$/)
+    assert.match(await kvctl('count shops at --gte -1h', 2), /as text/)
+    assert.match(await kvctl('count shops zip --gte -1h', 2), /with equals/)
+    const define = "collection define shops --index 'late=/at desc'"
+    assert.match(await kvctl(define, 2), /"reverse".*--exact-names/)
+    await kvctl(`${define} --exact-names`)
   })
 })

@@ -24,7 +24,6 @@ import type { ClientCore } from '../client-core.ts'
 import { decodeRules, encodeRules } from '../options/document-options.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 import { flagOf, type KeyspaceOptions, type MergeRules } from '../options/options.ts'
-import { relayWarning } from '../warn-once.ts'
 
 /** An indexed field with a type. A range on it selects only values of that type. */
 export interface TypedField<Path = string, Type = FieldType> {
@@ -114,6 +113,8 @@ const DEFINE_KEYS = new KnownKeys<DefineCollectionOptions>('the definition of a 
 const FIELD_KEYS = new KnownKeys<TypedField>('an indexed field', { path: 1, type: 1 })
 /** Interval at which `wait` asks for the progress, in milliseconds. */
 const POLL_MS = 250
+/** The warnings of superseded merge rules that were emitted, one for each collection. */
+const warned = new Set<string>()
 
 /** See `RingKvClient.defineCollection`. */
 export async function defineCollection(
@@ -132,7 +133,10 @@ export async function defineCollection(
     }).catch((error: unknown) => {
       throw explainRefusal(error, definition.indexes)
     })
-    for (const warning of warnings) relayWarning('RINGKV_DEFINITION', warning)
+    for (const warning of warnings.filter((text) => !warned.has(text))) {
+      warned.add(warning)
+      process.emitWarning(`RingKV: ${warning}`, { code: 'RINGKV_DEFINITION' })
+    }
     const names = wait ? definition.indexes.map((index) => index.name!) : []
     let info = collectionInfo(core, collection!)
     while (!names.every((index) => isBuilt(info, index))) {
