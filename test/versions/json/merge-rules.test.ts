@@ -145,6 +145,12 @@ describe('the rules of a merge', () => {
     })
   }
 
+  it('count equal objects under null once in entries of release 0.15, unless a rule adds up', () => {
+    const evaluation = rulesOf(10)
+    assert.deepEqual(outcome([null, n(1), n(1)], { evaluation }), n(1))
+    assert.deepEqual(outcome([null, n(1), n(1)], { evaluation, rules: INNER }), n(2))
+  })
+
   it('keep the later of two times under max, whatever their offsets and precision', () => {
     const rules = { '/f': 'max' }
     const offsets = { Z: 0, '+09:00': 540, '-05:00': -300, '+0545': 345, '−01:00': -60 }
