@@ -167,11 +167,14 @@ export type {
   FetchOptions,
   OfflineCommitOptions,
   OfflineEditOptions,
+  OfflineKeys,
   OfflineOptions,
   OfflinePutOptions,
   OfflineResult,
   PendingEdit,
+  RedoOptions,
 } from './api/offline/offline-session.ts'
+export type { OfflineKey, ReceiptExpiredDetails } from './api/offline/offline-settle.ts'
 export {
   describeConflict,
   type Conflict,

@@ -101,7 +101,7 @@ function partsOf(value: Value | undefined): { header: Buffer; content: Buffer } 
   return { header: bytes.subarray(0, reader.offset), content: bytes.subarray(reader.offset) }
 }
 
-function encodingOf(value: Value): Buffer {
+export function encodingOf(value: Value): Buffer {
   const writer = new ByteWriter(valueBytes(value))
   writeValue(writer, value)
   return writer.finish()

@@ -83,6 +83,7 @@ describe('the clocks that kvctl shows', () => {
     const lines = clockTable({
       ...conflict,
       outcome: 'LOST',
+      base: undefined,
       theirs: side('store'),
       mine: side('bob'),
     })
@@ -106,7 +107,7 @@ describe('the clocks that kvctl shows', () => {
       ).exec(printed)!
       assert.ok(later! > earlier!)
       const [data] = JSON.parse(await kvctl(`why ${winner}`, 'json')).conflicts
-      assert.deepEqual([data.base, data.baseFromHistory.value], [null, 'base'])
+      assert.equal(data.base.value, 'base')
     })
   }
 
@@ -134,15 +135,14 @@ describe('the clocks that kvctl shows', () => {
   })
 
   it('are explained without the base if the history cannot be read', async () => {
-    await run(kv.put('unread', 'a'))
-    const commit = await edit('ada', 'unread', 'b', 'lww')
+    const { context } = await run(kv.put('unread', 'a'))
     await run(kv.put('unread', 'c'))
-    await commit()
+    await run(kv.put('unread', 'b', { context: context!, onConflict: 'lww' }))
     const history = sinon.stub(kv, 'history')
     try {
       for (const code of ['ANSWER_TOO_LARGE', 'OVERLOADED'] as const) {
         history.rejects(new RingKvError(code, 'refused'))
-        assert.match(await kvctl('why unread'), /\(unknown\)[^]*Theirs won/)
+        assert.match(await kvctl('why unread'), /\(unknown\)[^]*Mine won/)
       }
     } finally {
       history.restore()
@@ -182,6 +182,16 @@ describe('the clocks that kvctl shows', () => {
     assert.match(await kvctl('why brief'), /but not the expiry[^]*The clocks were not compared/)
   })
 
+  it('say when two sessions of one actor were concurrent', async () => {
+    await run(kv.put('twice', ['tea']))
+    const commits = [
+      await edit('ada', 'twice', ['tea', 'jam']),
+      await edit('ada', 'twice', ['milk', 'tea']),
+    ]
+    for (const commit of commits) await commit()
+    assert.match(await kvctl('why twice'), /theirs is from another session of "ada"/)
+  })
+
   it('stay short and printable with a full, pruned clock and long names', async () => {
     const nameOf = (at: number) => `\x1b[2J\u202e\n${'端末'.repeat(8)}-${at}`
     await run(kv.put('crowd', 'first'))
@@ -190,10 +200,11 @@ describe('the clocks that kvctl shows', () => {
     const commits = [await edit(nameOf(66), 'crowd', 'a'), await edit('bob', 'crowd', 'b', 'lww')]
     for (const commit of [...commits, oldest]) await commit()
     const [pruned, full] = (await run(kv.conflicts('crowd'))).conflicts
-    // A node needs the base to compare pruned clocks, so the log has it even under lww.
+    // An offline edit brings its base, but not the base's author.
     for (const { base, ...rest } of [pruned!, full!]) {
       assert.ok(base)
-      assert.deepEqual(await run(baseFromHistory(kv, { ...rest, base: undefined }, false)), base)
+      const found = await run(baseFromHistory(kv, { ...rest, base: undefined }, false))
+      assert.deepEqual({ ...found, author: '' }, base)
     }
     const table = clockTable(full!).join('\n')
     assert.match(

@@ -106,6 +106,9 @@ describe('client: cluster identity', () => {
     await assert.rejects(saved.takeTheirs(other, ['k']), WRONG_CLUSTER)
     assert.deepEqual(stranger.executed, [])
     assert.equal(saved.export(), session.export())
+    saved.rebind(other)
+    await saved.takeTheirs(other, ['k'])
+    await assert.rejects(saved.fetch(closing(await connect([own.address])), ['k']), /rebind/)
   })
 })
 

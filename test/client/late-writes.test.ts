@@ -76,6 +76,6 @@ describe('client: a write whose time has run out', () => {
     session.put('k', 'v')
     const call = session.commit(kv, options)
     overrun()
-    assert.deepEqual([await codeOf(call), sent()], ['DEADLINE', 0])
+    assert.deepEqual([await codeOf(call), sent()], ['RETRY', 0])
   })
 })

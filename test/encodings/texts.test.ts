@@ -77,28 +77,28 @@ describe('writing and reading text', () => {
 
   const aDocument = anyJson.map((data) => parseJson(textOf(data)))
   const aValue = fc.oneof(arbitraryValue, aDocument)
-  const date = anyUint53
-  const anOperation = fc.oneof(
-    plain({ op: fc.constant('put'), value: aValue, expiry: anyUint53, date }),
-    plain({ op: fc.constant('delete'), date }),
-    plain({ op: fc.constant('increment'), by: anyInt64, date }),
-    plain({ op: fc.constant('mergePatch'), patch: aDocument, date }),
+  const date = anyUint53.map((micros) => Math.max(1, micros))
+  const id = { writer: fc.constant('0f'.repeat(16)), sequence: date, date, since: anyUint53 }
+  const aPut = (value) => plain({ op: fc.constant('put'), value, expiry: anyUint53, ...id })
+  const aDelete = plain({ op: fc.constant('delete'), ...id })
+  const aLog = fc.oneof(
+    fc.tuple(aPut(aValue)),
+    fc.tuple(aDelete, plain({ op: fc.constant('increment'), by: anyInt64, ...id })),
+    fc.tuple(aPut(aDocument), plain({ op: fc.constant('mergePatch'), patch: aDocument, ...id })),
   )
   const anOfflineKey = plain({
-    keyspace: anyText,
+    keyspace: anyText.map((text) => `k${text}`),
     key: anyKey,
-    read: plain({
+    base: plain({
       timestamp: anyUint53,
       value: maybe(aValue),
       context: anyBytes,
       expiry: anyUint53,
+      ownAt: anyUint53,
+      createdBy: anyUint53,
     }),
-    value: maybe(aValue),
-    expiry: anyUint53,
-    edit: maybe(
-      plain({ operations: fc.tuple(anOperation), onConflict: maybe(fc.constant('lww')) }),
-    ),
-    sent: fc.tuple(anyUint53),
+    log: aLog,
+    options: plain({ onConflict: maybe(fc.constant('lww')) }),
   })
   roundTrips(
     'an offline session',
@@ -106,8 +106,11 @@ describe('writing and reading text', () => {
       actor: anyText.map((text) => `a${text}`),
       keyspace: anyText,
       clock: plain({ reading: anyUint53, wall: anyUint53, last: anyUint53 }),
-      keys: few(anOfflineKey),
+      keys: fc.tuple(anOfflineKey),
     }),
-    (state) => fromJson(toJson(state)),
+    (state) => {
+      const { keys, ...rest } = fromJson(toJson(state))
+      return { ...rest, keys: keys.map(({ local: _local, inDoubt: _inDoubt, ...key }) => key) }
+    },
   )
 })

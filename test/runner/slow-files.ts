@@ -79,6 +79,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/recovery/node-health.test.ts',
   'test/cluster/conflicts/conflict-laws.test.ts',
   'test/cluster/conflicts/conflict-model.test.ts',
+  'test/cluster/conflicts/offline-ledger.test.ts',
   'test/cluster/conflicts/offline-lww.test.ts',
   'test/cluster/conflicts/offline-session.test.ts',
   'test/cluster/placement/placement-group.test.ts',

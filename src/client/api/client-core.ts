@@ -94,12 +94,12 @@ export class ClientCore {
   }
 
   /** Throws `WRONG_CLUSTER` if `what` belongs to another cluster than this client. */
-  checkCluster(what: string, clusterId: string | undefined): void {
+  checkCluster(what: string, clusterId: string | undefined, advice = ''): void {
     const own = this.dispatcher.clusterId
     if (clusterId === undefined || own === undefined || clusterId === own) return
     throw new RingKvError(
       'WRONG_CLUSTER',
-      `${what} belongs to cluster ${clusterId}, and this client is connected to ${own}`,
+      `${what} belongs to cluster ${clusterId}, and this client is connected to ${own}${advice}`,
     )
   }
 

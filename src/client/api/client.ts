@@ -131,8 +131,10 @@ import {
   type WatchOptions,
 } from './reads/watch.ts'
 
-const IMPORT_KEYS = new KnownKeys<Pick<OfflineOptions, 'wallMicros'>>('the options of import', {
+const IMPORT_KEYS = new KnownKeys<Omit<OfflineOptions, 'actor'>>('the options of import', {
+  keyspace: 1,
   wallMicros: 1,
+  random: 1,
 })
 
 /** The result of `increment`. */
@@ -740,7 +742,7 @@ export class Client implements AsyncDisposable {
    * Creates an empty offline session with this client's `actor` and `keyspace`.
    * @throws `INVALID_ARGUMENT` if the client was connected without an `actor`.
    */
-  offlineSession(options: Pick<OfflineOptions, 'wallMicros'> = {}): OfflineSession {
+  offlineSession(options: Omit<OfflineOptions, 'actor' | 'keyspace'> = {}): OfflineSession {
     checkObject('the options of an offline session', options)
     const { actor, keyspace } = this.core.defaults
     return new OfflineSession({ actor, keyspace, ...options })
@@ -889,17 +891,19 @@ export class Client implements AsyncDisposable {
  * edit them locally, then `commit`. Concurrent changes by other clients are resolved by the
  * conflict policy. Use `export` and `import` to keep a session across restarts.
  *
- * An actor may have only one session at a time. A session is bound to the first cluster that it is
- * used with; with a client of another cluster, its methods throw `WRONG_CLUSTER`.
+ * An edit counts once, however many sessions import and commit it. A session is bound to the first
+ * cluster that it is used with; with a client of another cluster, its methods throw
+ * `WRONG_CLUSTER`.
  */
 export class OfflineSession extends OfflineSessionBase<Client> {
   /**
-   * Restores a session from the result of `export`. Needs no connection.
-   * @throws `INVALID_ARGUMENT` if `text` is not a valid export.
+   * Restores a session from the result of `export`. Needs no connection. If the session had no
+   * keyspace, `keyspace` gives it one, and moves its pending edits that named none.
+   * @throws `INVALID_ARGUMENT` if `text` is not a valid export, or one of another keyspace.
    */
-  static import(text: string, options: Pick<OfflineOptions, 'wallMicros'> = {}): OfflineSession {
+  static import(text: string, options: Omit<OfflineOptions, 'actor'> = {}): OfflineSession {
     IMPORT_KEYS.require(options)
-    const state = fromJson(text)
+    const state = fromJson(text, options.keyspace)
     const { actor, keyspace } = state
     return new OfflineSession({ ...options, actor, ...(keyspace !== '' && { keyspace }) }, state)
   }

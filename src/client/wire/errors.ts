@@ -131,6 +131,9 @@ export function formatOperationId(id: OperationId): string {
   return `${id.client}/${id.sequence}/${id.expiry}`
 }
 
+/** The last sentence of an `OUTCOME_UNKNOWN` error. */
+export const RESOLVE_ADVICE = 'Call resolve(error.details) before retrying'
+
 /** The error for a write that may have taken effect. `why` is the cause, without a final period. */
 export function outcomeUnknown(
   operation: UnresolvedOperation,
@@ -139,7 +142,7 @@ export function outcomeUnknown(
   return rejectionError(
     'OUTCOME_UNKNOWN',
     `${why}; the operation ${formatOperationId(operation.id)} may or may not have happened. ` +
-      `Call resolve(error.details) before retrying`,
+      RESOLVE_ADVICE,
     operation,
   )
 }

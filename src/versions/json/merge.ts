@@ -100,6 +100,7 @@ class DocumentMerge {
     if (this.isUnchanged(base, theirs)) return this.changedBack(sides) ?? mine?.text
     if ((theirs === undefined && mine === undefined) || this.budget.steps < 0) return undefined
     const text = theirs && mine && this.changedByBoth([base, theirs, mine])
+    if (text === undefined && this.rules.mineWinsFields === true) return mine?.text
     if (text === undefined) this.conflict(sides)
     return text
   }
@@ -293,7 +294,13 @@ class DocumentMerge {
         if (mayBeTwo && texts.get(id) === fields[2]!.text) return undefined
       }
     }
-    return mergedArray(children[0], order, texts)
+    if (this.rules.mineWinsFields !== true) return mergedArray(children[0], order, texts)
+    // An element that only the other side has removed stays if this side has changed it.
+    const kept = Array.from(order)
+    sequences[2].forEach((id, at) => {
+      if (id < baseCount && positions[1][id] === ABSENT && texts.get(id)) kept.splice(at, 0, id)
+    })
+    return mergedArray(children[0], Int32Array.from(kept), texts)
   }
 
   private lines(base: JsonNode, theirs: JsonNode, mine: JsonNode): string | undefined {

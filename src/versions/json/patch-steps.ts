@@ -30,7 +30,7 @@ export interface PatchStep {
   readonly value: string
 }
 
-const STEPS_MAX = 256
+export const PATCH_STEPS_MAX = 256
 /** A value is inside the array of steps and the object of its step. */
 export const PATCH_ENVELOPE = 2
 
@@ -44,8 +44,8 @@ export function parsePatch(text: string, bytes = Infinity): PatchStep[] {
     throw invalid('a JSON Patch is an array of operations; for an object, use a merge patch')
   }
   const steps = patch.elements()
-  if (steps.length > STEPS_MAX) {
-    throw invalid(`a patch has at most ${STEPS_MAX} operations, not ${steps.length}`)
+  if (steps.length > PATCH_STEPS_MAX) {
+    throw invalid(`a patch has at most ${PATCH_STEPS_MAX} operations, not ${steps.length}`)
   }
   return steps.map((step, index) => {
     const parsed = parseStep(step)

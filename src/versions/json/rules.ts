@@ -18,7 +18,7 @@ export interface PathRule {
   readonly name: string
 }
 
-const RULES_MAX = 32
+export const RULES_MAX = 32
 /** Maximum size of a pointer or a rule, in bytes. */
 const RULE_BYTES_MAX = 1024
 const KEY_PREFIX = 'key:'

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { WRITE_TIMEOUT_MS_MAX } from '../../../src/base/operation-ids.ts'
-import { OfflineSession } from '../../../src/client/api/client.ts'
 import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -24,17 +23,13 @@ describe('a client that is ahead of a node by twice the clock bound', () => {
 
   async function commitOffline(version: number) {
     const kv = await connect(500, version)
-    const wallMicros = (): number => cluster.time.nowMs * 1000
-    const session = new OfflineSession({ actor: 'ada', wallMicros })
-    await run(session.fetch(kv, ['n']))
-    session.increment('n')
-    return run(session.commit(kv))
+    return run(kv.put('n', 1n, { ownDots: [kv.dispatcher.clusterClock.now()] }))
   }
 
   afterEach(() => cluster.assertHealthy())
 
   it('commits an offline edit, from cluster version 8 on', async () => {
-    assert.equal((await commitOffline(8))[0]!.value, 1n)
+    assert.equal((await commitOffline(8)).outcome, 'APPLIED')
     await assert.rejects(commitOffline(7), { code: 'CLOCK_AHEAD' })
   })
 

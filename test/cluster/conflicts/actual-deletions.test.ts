@@ -1,7 +1,8 @@
 /** The limits of the laws in conflict-laws.test.ts, and the results of releases 0.12 and 0.13. */
 import assert from 'node:assert/strict'
+import { RELEASE } from '../../../src/base/release.ts'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
-import { EDIT_TIMES } from '../../../src/client/api/options/document-options.ts'
+import { OFFLINE_FIELDS } from '../../../src/client/api/options/document-options.ts'
 import { describeConflict } from '../../../src/client/wire/conflicts.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
 import { markedAbsent } from '../../../src/versions/context.ts'
@@ -75,18 +76,6 @@ for (const version of [12, 13, 14]) {
     })
 
     if (version >= 14) {
-      it('a put that is redone after a delete and an expiry merges with no change', async () => {
-        const session = await fetched({ owner: 'ada' })
-        session.delete(key)
-        session.put(key, { owner: 'bob' }, { ttlMs })
-        await cluster.time.pass(2 * ttlMs)
-        session.put(key, { owner: 'eve' })
-        await run(home.mergePatch(key, { seen: true }))
-        await run(session.redo(phone, [key]))
-        await run(home.mergePatch(key, { admin: true }))
-        assert.equal(await outcomeOf(session.commit(phone)), 'INCOMPATIBLE')
-      })
-
       it('the advice for a put whose expiry has passed does not name lww', async () => {
         const { context } = await run(home.put(key, ['bread']))
         await run(home.put(key, ['bread'], LONG))
@@ -108,16 +97,6 @@ for (const version of [12, 13, 14]) {
       assert.equal(await outcomeOf(put), since14('INCOMPATIBLE', 'MERGED'))
     })
 
-    it('an offline creation of a key that was fetched after its expiry merges with another', async () => {
-      const session = await fetched(['bread'], { ttlMs })
-      await cluster.time.pass(ttlMs)
-      await run(session.fetch(phone, [key]))
-      await run(home.listAppend(key, ['tea']))
-      session.listAppend(key, ['milk'])
-      assert.equal(await outcomeOf(session.commit(phone)), 'MERGED')
-      assert.deepEqual(await stored(), ['milk', 'tea'])
-    })
-
     it('a put that repeats an expiry keeps the renewed one', async () => {
       await run(home.put(key, ['bread'], { ttlMs }))
       const { context, expiry } = (await run(phone.get(key)))!
@@ -126,6 +105,14 @@ for (const version of [12, 13, 14]) {
       const edit = phone.put(key, ['bread', 'milk'], { context, expiry })
       assert.equal(await outcomeOf(edit), since13('MERGED', 'BASE_GONE'))
       assert.deepEqual(await stored(), since13(['bread', 'milk'], ['bread']))
+    })
+
+    it('a delete and put, as the SDK of release 0.15 sends them, hide the old value from a form', async () => {
+      const { context, timestamp } = await run(home.put(key, { owner: 'first', role: 'user' }))
+      const dots = { ownDots: [timestamp + 2], [OFFLINE_FIELDS]: { deletedAt: timestamp + 1 } }
+      await run(phone.put(key, { owner: 'second', role: 'user' }, { context, ...dots }))
+      const form = home.put(key, { owner: 'first', role: 'admin' }, { context })
+      assert.equal(await outcomeOf(form), since13('INCOMPATIBLE', 'MERGED'))
     })
 
     it('a creation conflicts only with a delete that removed a value', async () => {
@@ -141,62 +128,84 @@ for (const version of [12, 13, 14]) {
         assert.equal(await outcomeOf(phone.put(key, 'a', { context })), 'INCOMPATIBLE')
       }
     })
-
-    it('an offline delete and put hide the old value from a form', async () => {
-      const session = await fetched({ owner: 'first', role: 'user' })
-      const { context } = await run(home.read(key))
-      session.delete(key)
-      session.put(key, { owner: 'second', role: 'user' })
-      await run(session.commit(phone))
-      const form = home.put(key, { owner: 'first', role: 'admin' }, { context })
-      assert.equal(await outcomeOf(form), since13('INCOMPATIBLE', 'MERGED'))
-    })
-
-    it('an offline session finds nothing after an expiry, and creates the key', async () => {
-      const EDITS = [
-        ['old', (session) => session.put(key, 'new'), 'new'],
-        [5n, (session) => session.increment(key), 1n],
-        [['a'], (session) => session.listAppend(key, ['b']), ['b']],
-        [{ a: 1 }, (session) => session.mergePatch(key, { b: 1 }), { b: 1 }],
-      ] as const
-      for (const [initial, edit, result] of EDITS) {
-        const session = await fetched(initial, { ttlMs })
-        await cluster.time.pass(ttlMs)
-        assert.equal(session.get(key), undefined)
-        edit(session)
-        assert.equal(await outcomeOf(session.commit(phone, { onConflict: 'abort' })), 'APPLIED')
-        const { value, expiry } = (await run(home.get(key)))!
-        assert.deepEqual([value, expiry], [result, 0])
-      }
-    })
-
-    it('an offline edit from before the expiry conflicts, even if it is edited again', async () => {
-      const session = await fetched('old', { ttlMs })
-      session.put(key, 'early')
-      await cluster.time.pass(ttlMs)
-      session.put(key, 'late')
-      assert.equal(await outcomeOf(session.commit(phone)), 'INCOMPATIBLE')
-    })
-
-    it('an offline put after an expiry conflicts with a value that was renewed', async () => {
-      for (const isOwnTtl of [false, true]) {
-        const session = await fetched(['bread'], isOwnTtl ? {} : { ttlMs })
-        if (isOwnTtl) session.put(key, ['bread', 'tea'], { ttlMs })
-        await run(home.put(key, ['bread'], LONG))
-        await cluster.time.pass(ttlMs)
-        session.put(key, ['bread', 'milk'])
-        const outcome = await outcomeOf(restarted(session).commit(phone))
-        assert.equal(outcome, since13('INCOMPATIBLE', 'POLICY_ABORT'))
-        assert.deepEqual(await stored(), ['bread'])
-      }
-    })
   })
 }
 
 describe('at the newest cluster version', () => {
-  before(() => start(14))
+  before(() => start(RELEASE.supported.newest))
   beforeEach(() => (key = `key-${++serial}`))
   afterEach(() => cluster.assertHealthy())
+
+  it('a put that is redone after a delete and an expiry merges with no change', async () => {
+    const session = await fetched({ owner: 'ada' })
+    session.delete(key)
+    session.put(key, { owner: 'bob' }, { ttlMs })
+    await cluster.time.pass(2 * ttlMs)
+    session.put(key, { owner: 'eve' })
+    await run(home.mergePatch(key, { seen: true }))
+    await run(session.redo(phone, [key]))
+    await run(home.mergePatch(key, { admin: true }))
+    assert.equal(await outcomeOf(session.commit(phone)), 'INCOMPATIBLE')
+  })
+
+  it('an offline creation of a key that was fetched after its expiry merges with another', async () => {
+    const session = await fetched(['bread'], { ttlMs })
+    await cluster.time.pass(ttlMs)
+    await run(session.fetch(phone, [key]))
+    await run(home.listAppend(key, ['tea']))
+    session.listAppend(key, ['milk'])
+    assert.equal(await outcomeOf(session.commit(phone)), 'MERGED')
+    assert.deepEqual(await stored(), ['milk', 'tea'])
+  })
+
+  it('an offline delete and put hide the old value from a form', async () => {
+    const session = await fetched({ owner: 'first', role: 'user' })
+    const { context } = await run(home.read(key))
+    session.delete(key)
+    session.put(key, { owner: 'second', role: 'user' })
+    await run(session.commit(phone))
+    const form = home.put(key, { owner: 'first', role: 'admin' }, { context })
+    assert.equal(await outcomeOf(form), 'INCOMPATIBLE')
+  })
+
+  it('an offline session finds nothing after an expiry, and creates the key', async () => {
+    const EDITS = [
+      ['old', (session) => session.put(key, 'new'), 'new'],
+      [5n, (session) => session.increment(key), 1n],
+      [['a'], (session) => session.listAppend(key, ['b']), ['b']],
+      [{ a: 1 }, (session) => session.mergePatch(key, { b: 1 }), { b: 1 }],
+    ] as const
+    for (const [initial, edit, result] of EDITS) {
+      const session = await fetched(initial, { ttlMs })
+      await cluster.time.pass(ttlMs)
+      assert.equal(session.get(key), undefined)
+      edit(session)
+      assert.equal(await outcomeOf(session.commit(phone, { onConflict: 'abort' })), 'APPLIED')
+      const { value, expiry } = (await run(home.get(key)))!
+      assert.deepEqual([value, expiry], [result, 0])
+    }
+  })
+
+  it('an offline edit from before the expiry conflicts, even if it is edited again', async () => {
+    const session = await fetched('old', { ttlMs })
+    session.put(key, 'early')
+    await cluster.time.pass(ttlMs)
+    session.put(key, 'late')
+    assert.equal(await outcomeOf(session.commit(phone)), 'INCOMPATIBLE')
+  })
+
+  it('an offline put after an expiry conflicts with a value that was renewed', async () => {
+    for (const isOwnTtl of [false, true]) {
+      const session = await fetched(['bread'], isOwnTtl ? {} : { ttlMs })
+      if (isOwnTtl) session.put(key, ['bread', 'tea'], { ttlMs })
+      await run(home.put(key, ['bread'], LONG))
+      await cluster.time.pass(ttlMs)
+      session.put(key, ['bread', 'milk'])
+      const outcome = await outcomeOf(restarted(session).commit(phone))
+      assert.equal(outcome, 'INCOMPATIBLE')
+      assert.deepEqual(await stored(), ['bread'])
+    }
+  })
 
   it('a put that repeats a passed expiry under lww conflicts, also across shards', async () => {
     await run(home.put(key, ['bread'], { ttlMs }))
@@ -214,26 +223,26 @@ describe('at the newest cluster version', () => {
     assert.deepEqual(await stored(), ['bread'])
   })
 
-  it('an offline edit after an expiry conflicts with a deletion, and is told of a new value', async () => {
+  it('an offline edit after an expiry applies after a deletion, but not to a new value', async () => {
     const session = await fetched({ name: 'Ada' }, { ttlMs })
     await run(home.delete(key))
     await cluster.time.pass(ttlMs)
     session.mergePatch(key, { admin: true })
+    await run(home.put(key, { name: 'Bob' }))
     assert.equal(await outcomeOf(session.commit(phone)), 'INCOMPATIBLE')
-    const { timestamp } = await run(home.put(key, { name: 'Bob' }))
-    const [conflict] = await sdk.conflictsOf(session.commit(phone))
-    assert.equal(conflict!.recreatedAt, timestamp)
+    await run(home.delete(key))
+    assert.equal(await outcomeOf(session.commit(phone)), 'APPLIED')
+    assert.deepEqual(await stored(), { admin: true })
   })
 
-  it('redo gives a put whose TTL has passed the expiry of the value of another writer', async () => {
+  it('redo drops a put whose TTL has passed if another writer has changed the key', async () => {
     const session = await fetched(['bread'])
     session.put(key, ['bread', 'milk'], { ttlMs })
     await run(home.put(key, ['bread'], LONG))
-    const renewed = (await run(home.get(key)))!
+    const renewed = await run(home.get(key))
     await cluster.time.pass(ttlMs)
-    await run(session.redo(phone, [key]).then(() => session.commit(phone)))
-    const { value, expiry } = (await run(home.get(key)))!
-    assert.deepEqual([value, expiry], [['bread', 'milk'], renewed.expiry])
+    await run(session.redo(phone, [key]))
+    assert.deepEqual([session.pending, await run(home.get(key))], [[], renewed])
 
     session.put(key, ['tea'], { ttlMs })
     await cluster.time.pass(ttlMs)
@@ -275,7 +284,7 @@ describe('at the newest cluster version', () => {
     const write = (ownDots: number[], value) =>
       run(
         phone.transactOnce({
-          then: [{ op: 'put', key, value, context, ownDots, [EDIT_TIMES]: { deletedAt: dot } }],
+          then: [{ op: 'put', key, value, context, ownDots, [OFFLINE_FIELDS]: { deletedAt: dot } }],
         }),
       )
     await write([dot], { a: 1, b: 0 })
@@ -315,7 +324,7 @@ describe('at the newest cluster version', () => {
       const committing = session.commit(phone).then(() => (isOver = true))
       await cluster.time.pass(delayMs)
       wasOver = isOver
-      session.put(key, (session.get(key) as bigint) + 1n)
+      session.put(key, (session.get(key) as bigint) + 1n, { merge: { '': 'counter' } })
       await run(committing.then(() => session.commit(phone)))
       assert.equal(await stored(), 12n, `after ${delayMs} ms`)
     }
@@ -355,15 +364,17 @@ describe('at the newest cluster version', () => {
     await run(home.put(key, ['a'], LONG))
     await cluster.time.pass(60_000)
     session.listAppend(key, ['b'])
-    assert.equal(await outcomeOf(session.commit(phone)), 'BASE_GONE')
+    assert.equal(await outcomeOf(session.commit(phone)), 'INCOMPATIBLE')
+    await run(session.redo(phone, [key]).then(() => session.commit(phone)))
+    assert.deepEqual(await stored(), ['a', 'b'])
   })
 
-  it('an offline increment from before the expiry conflicts, even if another follows', async () => {
+  it('an offline increment from before the expiry ends with its value, if another follows', async () => {
     const session = await fetched(0n, { ttlMs })
     session.increment(key, 100n)
     await cluster.time.pass(ttlMs)
     session.increment(key, 1n)
-    assert.equal(await outcomeOf(session.commit(phone)), 'BASE_GONE')
+    assert.deepEqual([await outcomeOf(session.commit(phone)), await stored()], ['APPLIED', 1n])
   })
 
   it('a clock that jumps ahead loses no edit and no stored value', async () => {
@@ -375,14 +386,13 @@ describe('at the newest cluster version', () => {
       before(session)
       aheadMicros = 3.6e9
       after(session)
-      assert.equal((await sdk.errorOf(session.commit(phone))).code, 'CLOCK_AHEAD')
       return [await outcomeOf(session.commit(phone)), await stored()]
     }
     const put = (session) => session.put(key, ['b'], LONG)
     const append = (session) => session.listAppend(key, ['c'])
     assert.deepEqual(await outcomeAfterJump(put, append), ['APPLIED', ['b', 'c']])
     assert.deepEqual(await outcomeAfterJump(() => undefined, append), ['APPLIED', ['a', 'c']])
-    assert.deepEqual(await outcomeAfterJump(() => undefined, put), ['EXISTS', ['a']])
+    assert.deepEqual(await outcomeAfterJump(() => undefined, put), ['INCOMPATIBLE', ['a']])
   })
 
   it('redo after a crash keeps a value that was stored and then renewed', async () => {

@@ -47,8 +47,10 @@ const LAWS: Record<string, Law> = {
   },
 
   'an expiry that never took place causes no conflict': {
-    // A put after an expiry that the session knows of creates the key.
-    putsOffline: false,
+    // An edit after an expiry that the session knows of creates the key.
+    editsOffline: false,
+    // An edit of a value that is gone conflicts for its passed expiry, before any policy applies.
+    offlinePolicies: ['auto', 'text'],
     types: ['int', 'list', 'json'],
     async step(run, writer) {
       const { key, type, kv } = run
@@ -58,6 +60,7 @@ const LAWS: Record<string, Law> = {
       await run.fetch(writer)
       const n = run.number()
       if (n % 2 === 0) run.session(writer).put(key, type.changed(value, n / 2))
+      else type.edit(run.session(writer), key, n)
       await kv.put(key, type.changed(value, run.number()), { ttlMs: LONG_MS })
     },
   },

@@ -8,7 +8,14 @@ import { peekContext } from '../../../src/versions/context.ts'
 import { runs } from '../../properties.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
-import { ReferenceKey, type Doc, type Outcome, type Seen } from './reference-store.ts'
+import {
+  isSame,
+  merge as mergeDocs,
+  ReferenceKey,
+  type Doc,
+  type Outcome,
+  type Seen,
+} from './reference-store.ts'
 
 const CLOCK_ACTORS = 3
 const ACTORS = 9
@@ -21,15 +28,24 @@ interface Editor {
   context: Uint8Array
 }
 
+/** Without `put` and `add`, a delete. */
+interface Edit {
+  /** When it was made, which also identifies it. */
+  readonly at: number
+  readonly put?: Doc | undefined
+  readonly add?: number
+  readonly followsExpiry: boolean
+  /** A put that was redone keeps the expiry of the stored value. */
+  readonly keepsTtl?: boolean
+}
+
+type Local = Pick<Seen, 'value' | 'expiresAt'>
+
 /** An offline session as its export and as the reference sees it. */
 interface Device {
   readonly saved: string
   readonly seen: Seen
-  readonly edits: readonly { first: number; at: number; put?: Doc | undefined; add?: number }[]
-  /** The value that it has seen expired before an edit. */
-  readonly hasExpired?: boolean
-  /** Its first edit after that was a delete. */
-  readonly deletesFirst?: boolean
+  readonly edits: readonly Edit[]
 }
 
 let cluster: RigCluster
@@ -44,6 +60,8 @@ class History {
   private readonly editors = new Map<number, Editor>()
   private readonly devices = new Map<number, Device>()
   private readonly sent: [number, Device][] = []
+  /** For each edit that is stored, by its time: the number of versions after its commit. */
+  private readonly stored = new Map<number, number>()
   private readonly random: SeededRandom
   /** Some histories have no deletions, so that old contexts stay mergeable. */
   private readonly deletes: boolean
@@ -127,30 +145,22 @@ class History {
       return this.commitOrRedo(actor, device)
     }
     const session = OfflineSession.import(device.saved, { wallMicros })
-    const dates = { first: model.now, at: model.now }
-    let { edits } = device
-    const isUnreplaced = device.seen.value !== undefined && edits.every((edit) => 'add' in edit)
-    const expires = isUnreplaced && device.seen.expiresAt <= model.now
-    const local = expires ? undefined : localValue(device)
+    const before = localOf(device.seen, device.edits)
+    const followsExpiry = before.expiresAt <= model.now
+    const local = followsExpiry ? undefined : before.value
     assert.deepEqual(session.get(key), local)
+    let edit: Edit = { at: model.now, followsExpiry }
     if (this.oneIn(4) || local === undefined) {
       const put = this.deletes && this.oneIn(4) ? undefined : this.changed(local)
       if (put === undefined) session.delete(key)
       else session.put(key, put, { merge })
-      edits = [...(put === undefined ? [] : edits.filter(isDelete)), { ...dates, put }]
+      edit = { ...edit, put }
     } else {
       const add = this.random.integer(-5, 5)
       session.patch(key, [{ op: 'increment', path: '/n', value: add }], { merge })
-      edits = [...edits, { ...dates, add }]
+      edit = { ...edit, add }
     }
-    const hasExpired = expires || device.hasExpired === true
-    this.devices.set(actor, {
-      ...device,
-      saved: session.export(),
-      edits,
-      hasExpired,
-      ...(expires && { deletesFirst: isDelete(edits[0]!) }),
-    })
+    this.devices.set(actor, { ...device, saved: session.export(), edits: [...device.edits, edit] })
   }
 
   private async commitOrRedo(actor: number, device: Device): Promise<void> {
@@ -163,45 +173,65 @@ class History {
     }
     const session = OfflineSession.import(device.saved, { wallMicros })
     await session.redo(clients[actor]!, [key])
-    const stored = model.lastEditOf(`actor-${actor}`)
-    const edits = device.edits
-      .filter(({ first }) => first > stored)
-      .map((edit) => ({ ...edit, at: model.now }))
-    const redone = { saved: session.export(), seen: model.read(), edits }
-    assert.deepEqual(session.get(key), localValue(redone))
-    this.devices.set(actor, redone)
+    const seen = model.read()
+    const { base, edits: open } = this.unstored(device)
+    const edits: Edit[] = []
+    const isUnchanged = isSame(base.value, seen.value) && base.expiresAt === seen.expiresAt
+    for (const [at, edit] of open.entries()) {
+      const [before, theirs] = [localOf(base, open.slice(0, at)), localOf(seen, edits).value]
+      const isNew =
+        startOf(base, open.slice(0, at + 1)) !== 'same' || open.slice(0, at).some(isDelete)
+      const again = { ...edit, followsExpiry: false }
+      if (edit.put && edit.followsExpiry) edits.push({ at: edit.at, followsExpiry: false })
+      if (isUnchanged || !edit.put || !theirs || isNew) edits.push(again)
+      else {
+        const put = mergeDocs(before.value ?? {}, theirs, edit.put, true)
+        edits.push({
+          ...again,
+          put,
+          keepsTtl: edit.keepsTtl === true || before.expiresAt === Infinity,
+        })
+      }
+    }
+    assert.deepEqual(session.get(key), localOf(seen, edits).value)
+    this.devices.set(actor, { saved: session.export(), seen, edits })
+  }
+
+  /** The edits that no commit has stored, and what they start from. */
+  private unstored({ seen, edits }: Device) {
+    const stored = edits.filter(({ at }) => this.stored.has(at))
+    const count = Math.max(seen.count, ...stored.map(({ at }) => this.stored.get(at)!))
+    const hasCreated = seen.value === undefined || startOf(seen, stored) !== 'same'
+    const base = { ...localOf(seen, stored), count }
+    return { base, createdBy: hasCreated ? count : seen.count, edits: edits.slice(stored.length) }
   }
 
   private async commit(actor: number, device: Device): Promise<boolean> {
-    const { saved, edits } = device
-    const deletion = edits.find(isDelete)
-    // A delete also applies to a value that was renewed, whereas a put creates the key.
-    const isRenewed = device.deletesFirst && this.model.hadValueAt(device.seen.expiresAt)
-    const seen =
-      device.hasExpired && !isRenewed ? { ...device.seen, value: undefined } : device.seen
-    const isPatch = edits.every((edit) => 'add' in edit)
-    const onConflict =
-      isPatch || this.oneIn(2) ? this.pick(['auto', 'auto', 'text', 'abort'] as const) : 'lww'
-    const expected = this.model.write({
-      value: localValue(device),
-      seen,
-      policy: onConflict,
-      actor: `actor-${actor}`,
-      editedAt: edits.at(-1)!.at,
-      recreates:
-        seen.value &&
-        localValue(device) &&
-        deletion &&
-        deletion.at > this.model.lastEditOf(`actor-${actor}`),
-      ...(isPatch && { expiresAt: 'keep' }),
-    })
-    const outcome = await OfflineSession.import(saved, { wallMicros })
-      .commit(clients[actor]!, { onConflict })
+    const { base, createdBy, edits } = this.unstored(device)
+    const policy = this.pick(['auto', 'auto', 'text', 'abort', 'lww', 'lww'] as const)
+    const { count } = this.model.read()
+    const outcome = await OfflineSession.import(device.saved, { wallMicros })
+      .commit(clients[actor]!, { onConflict: policy })
       .then(
         ([result]) => result!.outcome!,
         (error: unknown) => (isConflict(error) ? 'CONFLICT' : Promise.reject(error as Error)),
       )
+    if (edits.length === 0) {
+      assert.notEqual(outcome, 'CONFLICT')
+      return true
+    }
+    const expected = this.model.writeOffline({
+      ...localOf(base, edits),
+      policy,
+      actor: `actor-${actor}`,
+      editedAt: edits.at(-1)!.at,
+      base,
+      createdBy,
+      start: startOf(base, edits),
+      isPatch: edits.every((edit) => 'add' in edit),
+    })
     this.check('offline', outcome, expected)
+    if (outcome !== 'CONFLICT') for (const { at } of edits) this.stored.set(at, count + 1)
     return outcome !== 'CONFLICT'
   }
 
@@ -229,15 +259,23 @@ class History {
   }
 }
 
-function isDelete(edit: Device['edits'][number]): boolean {
+function isDelete(edit: Edit): boolean {
   return edit.put === undefined && edit.add === undefined
 }
 
-function localValue({ seen, edits }: Device): Doc | undefined {
+function localOf(base: Local, edits: readonly Edit[]): Local {
   return edits.reduce(
-    (value, { put, add }) => (add === undefined ? put : { ...value, n: (value?.n ?? 0) + add }),
-    seen.value,
+    ({ value, expiresAt }, { put, add, keepsTtl }) => {
+      if (add !== undefined) return { value: { ...value, n: (value?.n ?? 0) + add }, expiresAt }
+      return { value: put, expiresAt: keepsTtl ? expiresAt : Infinity }
+    },
+    { value: base.value, expiresAt: base.value ? base.expiresAt : Infinity },
   )
+}
+
+function startOf(base: Local, edits: readonly Edit[]) {
+  const end = edits.find((edit) => edit.followsExpiry || (base.value && isDelete(edit)))
+  return end === undefined ? 'same' : end.followsExpiry ? 'expired' : 'deleted'
 }
 
 describe('the outcomes of writes with more actors than a clock holds', () => {

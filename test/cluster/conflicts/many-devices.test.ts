@@ -110,14 +110,16 @@ describe('offline edits of more devices than a clock holds', () => {
     assert.equal(await run(home.getInt('stock')), BigInt(DEVICES + 100))
   })
 
-  it('are rejected, and not applied again, once their history has been collected', async () => {
+  it('are not applied again once their history has been collected', async () => {
     await run(home.put('name', 'first'))
     const commits = await editAll(['name'], (session, key) =>
       session.put(key, session.actor, { onConflict: 'lww' }),
     )
     for (const commit of commits) await run(commit())
     await cluster.time.pass(2 * RETENTION_MS)
-    const [conflict] = await sdk.conflictsOf(commits[0]!())
-    assert.deepEqual(conflict!.detail, { kind: 'unknown', cause: 'PRUNED' })
+    const before = await run(home.get('name'))
+    const [result] = await run(commits[0]!())
+    assert.deepEqual([result!.outcome, result!.value], ['APPLIED', `device-${DEVICES - 1}`])
+    assert.deepEqual(await run(home.get('name')), before)
   })
 })

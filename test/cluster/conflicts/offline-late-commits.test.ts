@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
 import type { Value } from '../../../src/client/wire/values.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
+import { RELEASE } from '../../../src/base/release.ts'
 import { releaseAt } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -35,8 +36,8 @@ const OVERWRITES: typeof EDITS = [
   ['a delete', 'old', (session) => session.delete(key)],
 ]
 
-async function start(version = 8): Promise<void> {
-  cluster = await RigCluster.started({ nodes: 1, seed: 9, release: releaseAt(version) })
+async function start(release = RELEASE): Promise<void> {
+  cluster = await RigCluster.started({ nodes: 1, seed: 9, release })
   sdk = new RigSdk(cluster)
   home = await sdk.connect('home')
   till = await sdk.connect('till')
@@ -87,7 +88,7 @@ async function redoAfterConflict(session: OfflineSession): Promise<void> {
   await run(session.commit(till))
 }
 
-describe('an offline edit whose clock entry may have been pruned', () => {
+describe('an offline edit whose clock entry has been pruned, beyond the retention', () => {
   before(async () => {
     await start()
     await place({ kind: 'set-settings', changes: { clockActors: 3, transactionLifetimeMs: 1_000 } })
@@ -96,79 +97,77 @@ describe('an offline edit whose clock entry may have been pruned', () => {
   })
   afterEach(() => cluster.assertHealthy())
 
+  async function commitLate(session: OfflineSession): Promise<void> {
+    await cluster.time.pass(30_000)
+    await run(session.commit(till))
+    assert.deepEqual(session.pending, [])
+  }
+
   for (const [name, initial, edit] of [...EDITS, ...OVERWRITES]) {
-    it(`does not redo ${name} that was stored before a restart`, async () => {
+    it(`does not repeat ${name} that was stored before a restart`, async () => {
       const session = await commitAndCrash(await editing(initial, edit))
       await othersEdit(3, (other) => other.put(key, initial))
-      await redoAfterConflict(session)
+      await commitLate(session)
       assert.deepEqual(await stored(), initial)
     })
   }
 
-  it('redoes only the operations after the stored one, across pages of history', async () => {
+  it('merges only the operations after the stored one', async () => {
     const session = await commitAndCrash(await editing(0n, add))
     session.increment(key, 1000n)
     await othersEdit(3)
-    await run(Promise.all(Array.from({ length: 110 }, () => home.increment(key, 0n))))
-    await redoAfterConflict(session)
+    await commitLate(session)
     assert.equal(await stored(), 1103n)
   })
 
-  it('is redone if it was saved but never sent', async () => {
+  it('is merged if it was saved but never sent', async () => {
     const session = restarted((await editing(0n, add)).export())
     await othersEdit(4)
-    await redoAfterConflict(session)
+    await commitLate(session)
     assert.equal(await stored(), 104n)
   })
 
-  it('is not redone if its own commit pruned the entry', async () => {
-    const session = await editing(0n, add)
-    await othersEdit(2)
-    await redoAfterConflict(await commitAndCrash(session))
-    assert.equal(await stored(), 102n)
-  })
-
-  it('is not redone if its first commit arrived after an earlier redo', async () => {
+  it('is not repeated if its first commit arrived after a redo', async () => {
     const delayed = await editing(0n, add)
     const session = restarted(delayed.export())
+    await othersEdit(1)
     await run(session.redo(till, [key]))
     await run(delayed.commit(till))
     await othersEdit(3)
-    await redoAfterConflict(session)
-    assert.equal(await stored(), 103n)
-  })
-
-  it('is redone without history only if it was certainly never sent', async () => {
-    const session = await editing(0n, add)
-    await othersEdit(4)
-    await cluster.time.pass(60_000)
-    const { message } = await sdk.errorOf(restarted(session.export()).redo(till, [key]))
-    assert.match(message, /can no longer be determined/)
-    await redoAfterConflict(session)
+    await commitLate(session)
     assert.equal(await stored(), 104n)
   })
 
   it('does not bring back a key that was deleted and collected after the commit', async () => {
     const session = await commitAndCrash(await editing(0n, add))
+    const redone = restarted(session.export())
     await run(home.delete(key))
-    await cluster.time.pass(60_000)
-    assert.equal((await sdk.errorOf(session.redo(till, [key]))).code, 'CONFLICT')
-    assert.equal(session.pending.length, 1)
+    await commitLate(session)
+    await run(redone.redo(till, [key]))
+    assert.deepEqual([(await run(home.read(key))).timestamp, redone.pending], [0, []])
   })
 
-  it('redoes the delete of a key that was deleted and collected', async () => {
+  it('deletes a key that was deleted and collected', async () => {
     const session = restarted((await editing(0n, (edits) => edits.delete(key))).export())
     await run(home.delete(key))
-    await cluster.time.pass(60_000)
-    await redoAfterConflict(session)
-    assert.deepEqual([await stored(), session.pending], [undefined, []])
+    await commitLate(session)
+    assert.equal(await stored(), undefined)
+  })
+
+  it('does not merge into the next value of a key whose deletion was collected', async () => {
+    const session = await editing(0n, add)
+    await run(home.delete(key))
+    await cluster.time.pass(30_000)
+    await run(home.put(key, 0n))
+    const [conflict] = await sdk.conflictsOf(session.commit(till))
+    assert.ok(conflict!.recreatedAt)
   })
 
   it('is applied once with the least value of clockActors', async () => {
     await place({ kind: 'set-settings', changes: { clockActors: 1 } })
     const session = await commitAndCrash(await editing(0n, add))
     await othersEdit(1)
-    await redoAfterConflict(session)
+    await commitLate(session)
     assert.equal(await stored(), 101n)
   })
 })
@@ -198,12 +197,20 @@ describe('the expiry after an offline edit', () => {
     })
   }
 
-  it('is that of the edit if it contains a put', async () => {
-    const session = await editing(0n, (edits) => edits.put(key, 5n))
-    add(session)
-    await run(home.put(key, 0n, soon))
-    await run(session.commit(till))
-    assert.equal(await expiryNow(), 0)
+  it('is that of a put only if the put has changed it', async () => {
+    for (const [fetched, put, expires] of [
+      [never, never, 'theirs'],
+      [late, never, 'never'],
+    ] as const) {
+      for (const redoes of [false, true]) {
+        const session = await editing(['a'], (edits) => edits.put(key, ['a', 'b'], put), fetched)
+        await run(home.put(key, ['c', 'a'], soon))
+        const expected = expires === 'theirs' ? await expiryNow() : 0
+        if (redoes) await run(session.redo(till, [key]))
+        await run(session.commit(till))
+        assert.deepEqual([await stored(), await expiryNow()], [['c', 'a', 'b'], expected])
+      }
+    }
   })
 
   it('causes a conflict if it has passed, and a redo starts from no value', async () => {
@@ -218,13 +225,14 @@ describe('the corrected merges', () => {
   for (const version of [7, 8]) {
     const applies = version === 8
     it(`${applies ? 'apply' : 'do not apply'} at cluster version ${version}`, async () => {
-      await start(version)
-      const move: Edit = (session) => session.put(key, Array.from('bcda'))
-      const session = await editing(Array.from('abcd'), move, { ttlMs: 60_000 })
+      await start(releaseAt(version))
+      key = `key-${++serial}`
+      await run(home.put(key, Array.from('abcd'), { ttlMs: 60_000 }))
       const { context, expiry, timestamp } = (await run(home.get(key)))!
       await run(home.put(key, Array.from('bcad')))
-      if (applies) assert.equal((await sdk.errorOf(session.commit(till))).code, 'CONFLICT')
-      else assert.deepEqual((await run(session.commit(till)))[0]!.value, Array.from('bcada'))
+      const move = till.put(key, Array.from('bcda'), { context, ownDots: [timestamp + 2] })
+      if (applies) assert.equal((await sdk.errorOf(move)).code, 'CONFLICT')
+      else assert.deepEqual((await run(move)).value, Array.from('bcada'))
       // An offline append as SDKs before 0.8.0 send it.
       await run(home.put(key, Array.from('abcdx'), { context, expiry, ownDots: [timestamp + 1] }))
       assert.equal(await expiryNow(), applies ? 0 : expiry)

@@ -1,12 +1,10 @@
 /** The rule `lww` keeps the later edit of a field, however the edits are grouped into versions. */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { RELEASE } from '../../../src/base/release.ts'
 import { BackupClient } from '../../../src/client/api/admin/backup-client.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { isConflict, OfflineSession, type MergeRules } from '../../../src/client/index.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../../../src/placement/state/keyspaces.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { exportAll, rigTransport } from '../rig/rig-backup.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -27,8 +25,8 @@ const run = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitF
 const wallMicros = (): number => cluster.time.nowMs * 1000
 const stored = async (): Promise<Document> => (await run(office.getJson<Document>(key)))!
 
-async function start(release = RELEASE): Promise<void> {
-  cluster = await RigCluster.started({ nodes: 3, seed: 12, release })
+async function start(): Promise<void> {
+  cluster = await RigCluster.started({ nodes: 3, seed: 12 })
   const sdk = new RigSdk(cluster)
   office = await sdk.connect('office')
   clients = {} as typeof clients
@@ -97,6 +95,14 @@ describe('an offline edit under the rule lww', () => {
       await assertCommits('tablet', { state: 'office', note: 'ü' })
     })
   }
+
+  it('keeps its date behind thousands of later edits', async () => {
+    await edit('office', { state: 'office' })
+    await edit('tablet', { state: 'tablet' }, 'put')
+    await edit('office', { views: 1 })
+    for (let n = 1; n <= 2_000; n++) sessions.tablet.put(key, { state: 'tablet', n })
+    await assertCommits('tablet', { state: 'tablet', views: 1, n: 2_000 })
+  })
 
   it('is decided for each field, and follows elements that moved', async () => {
     const items = (...pairs: [number, string][]) => pairs.map(([id, state]) => ({ id, state }))
@@ -242,20 +248,5 @@ describe('an offline edit under the rule lww', () => {
     await cluster.time.pass(90_000)
     await edit('office', { views: 2 })
     assert.deepEqual(await commit('tablet'), ['/state'])
-  })
-})
-
-describe('an offline edit under the rule lww, below cluster version 10', () => {
-  before(() => start(releaseAt(9)))
-
-  it('is merged if the dots have the right order, and is a conflict otherwise', async () => {
-    await fetched({ state: 'new' })
-    await edit('phone', { state: 'phone' })
-    await edit('office', { state: 'office' })
-    await edit('laptop', { state: 'laptop' })
-    await assertCommits('phone', { state: 'office' })
-    assert.deepEqual(await commit('laptop'), ['/state'])
-    await edit('tablet', { state: 'tablet' })
-    await assertCommits('tablet', { state: 'tablet' })
   })
 })

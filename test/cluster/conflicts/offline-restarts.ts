@@ -4,7 +4,8 @@
  * request or the response of a commit.
  *
  * Every edit adds a tag of its own. A tag must enter the stored value once, unless the program or
- * the policy has discarded it, or a restart has taken its session away.
+ * the policy has discarded it, a put or delete in a copy of its session has superseded it, or a
+ * restart has taken its session away.
  */
 import { OfflineSession } from '../../../src/client/api/client.ts'
 import { outcomeUnknown } from '../../../src/client/wire/errors.ts'
@@ -29,6 +30,8 @@ interface Owed {
   readonly tags: readonly number[]
   /** The number of its last edit, if that is a delete. */
   readonly deletion?: number
+  /** The earlier edits that its puts and deletes have superseded. */
+  readonly superseded?: readonly number[]
 }
 
 /** A session, with what the checks know about it. */
@@ -36,7 +39,6 @@ interface Tracked {
   session: OfflineSession
   owed: Owed
   isFetched: boolean
-  isImported: boolean
   /** How far its clock is ahead of the cluster's, in microseconds. */
   offset: number
   /** The reading of its clock, in microseconds. */
@@ -60,7 +62,7 @@ class RestartRun {
   private tag = 0
   private lastDate = 0
   private stored: number[] | undefined
-  /** The edits that have taken effect, and those that lost under `lww`. */
+  /** The edits that have taken effect, and those that lost under `lww` or were superseded. */
   private readonly applied = new Set<number>()
   private readonly lost = new Set<number>()
 
@@ -139,7 +141,6 @@ class RestartRun {
   private open(offset: number, text?: string): Tracked {
     const tracked = { owed: { tags: [] }, offset, wall: this.nowMicros() + offset } as Tracked
     const options = { wallMicros: () => tracked.wall }
-    tracked.isImported = text !== undefined
     tracked.session = text
       ? OfflineSession.import(text, options)
       : new OfflineSession({ actor: 'device', ...options })
@@ -169,15 +170,19 @@ class RestartRun {
     const date = isAtSameTime ? this.lastDate : this.nowMicros() + this.tag + tracked.offset
     tracked.wall = date + (clock.state.reading === 0 ? 0 : clock.state.wall - clock.state.reading)
     const tag = ++this.tag
+    const superseded = [...(owed.superseded ?? []), ...editsOf(owed)]
     if (step === 'delete') {
       session.delete(key)
-      tracked.owed = { tags: [], deletion: tag }
+      tracked.owed = { tags: [], deletion: tag, superseded }
     } else if (step === 'edit' && 'add' in type && (tracked.isFetched || this.isPending)) {
       type.add(session, key, tag)
-      tracked.owed = { tags: [...owed.tags, tag] }
+      tracked.owed = {
+        tags: [...owed.tags, tag],
+        superseded: owed.deletion ? superseded : owed.superseded,
+      }
     } else {
       session.put(key, type.of([tag]))
-      tracked.owed = { tags: [tag] }
+      tracked.owed = { tags: [tag], superseded }
     }
     this.lastDate = clock.state.last
   }
@@ -191,32 +196,14 @@ class RestartRun {
 
   private async redo(): Promise<void> {
     const tracked = this.sessions[0]!
-    const { session, isImported } = tracked
-    const [{ device }, keys] = [this.clients, [this.key]]
-    const outcome = await session.redo(device, keys).catch(codeOf)
+    await tracked.session.redo(this.clients.device, [this.key])
     tracked.isFetched = true
-    if (outcome === undefined) {
-      this.checkOwed()
-      return
-    }
-    this.results.push({ outcome: `redo fails with ${outcome}` })
-    const hasOthers = this.has('second') || this.has('restart') || this.has(IMPORTS[1]!)
-    const isInDoubt =
-      this.has('loses') &&
-      ['same time', 'equal', 'ahead', 'redo', 'retention'].some((it) => this.has(it))
-    const mayFail = (this.saves && hasOthers) || isInDoubt || (isImported && this.has('retention'))
-    if (!mayFail || outcome !== 'CONFLICT') this.violations.push('a redo fails without need')
-    await session.takeTheirs(device, keys)
-    tracked.owed = { tags: [] }
+    this.checkOwed()
   }
 
   /** Returns false after a conflict. */
   private async commit(step: string): Promise<boolean> {
-    let outcome = await this.send(step)
-    if (outcome === 'CLOCK_AHEAD') {
-      this.save()
-      outcome = await this.send(step)
-    }
+    const outcome = await this.send(step)
     this.results.push({ outcome })
     if (!/^(APPLIED|MERGED|WON|LOST|NONE|CONFLICT|OUTCOME_UNKNOWN)/.test(outcome))
       this.violations.push(`a commit fails with ${outcome}`)
@@ -238,8 +225,8 @@ class RestartRun {
       const response = step.endsWith('request') ? undefined : await core.invoke(invocation, ...rest)
       const result = response?.results[0]
       if (result?.outcome === 'LOST') for (const tag of editsOf(owed)) this.lost.add(tag)
-      if (owed.deletion && result && result.timestamp === response.timestamp)
-        this.applied.add(owed.deletion)
+      if (result) for (const tag of owed.superseded ?? []) this.lost.add(tag)
+      if (owed.deletion && result) this.applied.add(owed.deletion)
       if (step === 'commit') return response
       giveUp.abort()
       throw outcomeUnknown({ id: invocation.header.id, keys: invocation.keys }, 'a message is lost')
@@ -260,11 +247,8 @@ class RestartRun {
     const again = entered.filter((tag) => this.applied.has(tag))
     // Under `lww`, a later edit brings the whole of the session's value.
     const isReplaced = this.sequence.policy === 'lww' && again.length < entered.length
-    // A deleted key loses its clock when it is collected.
-    const isCollected = this.has('delete') && this.has('retention')
     if (new Set(has).size < has.length) this.violations.push('a tag is counted twice')
-    if (again.length > 0 && !isReplaced && !isCollected)
-      this.violations.push('an edit is applied again')
+    if (again.length > 0 && !isReplaced) this.violations.push('an edit is applied again')
     for (const tag of entered) this.applied.add(tag)
   }
 
@@ -272,18 +256,10 @@ class RestartRun {
   private checkOwed(): void {
     if (this.isPending) return
     const tracked = this.sessions[0]!
-    const { deletion } = tracked.owed
     const missing = editsOf(tracked.owed).filter(
       (it) => !this.applied.has(it) && !this.lost.has(it),
     )
-    // The exception of docs/guarantees.md "Offline edits" for two edits with one timestamp.
-    const isTied = this.has('same time') || this.has('equal')
-    const isSame = deletion !== undefined && this.stored === undefined
-    const isAlike = isSame || this.lost.size > 0
-    const isHidden = this.has('retention') && (this.has('other changes') || this.has('delete'))
-    const isExcused =
-      isTied && (tracked.isImported || this.has('loses') || isSame) && (isAlike || isHidden)
-    if (missing.length > 0 && !isExcused) this.violations.push('an edit is lost')
+    if (missing.length > 0) this.violations.push('an edit is lost')
     tracked.owed = { tags: [] }
   }
 

@@ -5,7 +5,6 @@
  * failure of `redo`.
  */
 import assert from 'node:assert/strict'
-import { hasCode } from '../../../src/base/errors.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
 import { isConflict, isOutcomeUnknown, outcomeUnknown } from '../../../src/client/wire/errors.ts'
@@ -83,21 +82,19 @@ describe('an application that saves its offline session as the guide advises', (
       saved = session.export()
       const giveUp = new AbortController()
       const client = losesResponse ? losingResponse(device, giveUp) : device
-      const merge = { '/n': 'counter' } as const
       try {
-        await session.commit(client, { onConflict, merge, signal: giveUp.signal })
+        await session.commit(client, { onConflict, signal: giveUp.signal })
         return true
       } catch (error) {
         log.push(`(${(error as Error).message})`)
-        if (isConflict(error)) await session.redo(device, keys)
-        else if (!hasCode(error, 'CLOCK_AHEAD') && !isOutcomeUnknown(error)) throw error
+        // Only the other client's edits can make the device's conflict.
+        if (isConflict(error) && onConflict === 'abort') await session.redo(device, keys)
+        else if (!isOutcomeUnknown(error)) throw error
         return false
       }
     }
     const restart = (): void => {
-      // A put replaces the edits before it. If it is dated ahead, their commit may be its own.
-      const hasPuts = items.some(({ first }) => first === '')
-      offset += pick([-HOUR_MICROS, 0, hasPuts ? 0 : HOUR_MICROS])
+      offset += pick([-HOUR_MICROS, 0, HOUR_MICROS])
       log.push(`(${offset})`)
       session = OfflineSession.import(saved, { wallMicros })
     }

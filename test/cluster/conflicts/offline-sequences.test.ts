@@ -31,7 +31,11 @@ describe('every sequence of offline edits, writes of another client and expiries
     const depth = Number(DEPTH ?? (DEEPER.includes(`${type} ${policy}`) ? 4 : 3))
 
     it(`keeps the guarantees for ${depth} steps, with the type ${type} under ${policy}`, () => {
-      const outcomes = ['APPLIED', RESOLVED[policy], 'CONFLICT UNKNOWN_CONTEXT']
+      const outcomes = [
+        'APPLIED',
+        RESOLVED[policy],
+        ...(policy === 'lww' ? [] : ['CONFLICT INCOMPATIBLE']),
+      ]
       return assertKept(enumerate(RIG, type, policy, depth), outcomes)
     }).timeout(0)
   }
@@ -47,17 +51,17 @@ describe('every sequence of offline edits, writes of another client and expiries
 describe('every sequence of restarts, second sessions, imports and lost messages', () => {
   // The first edit and the last commit are two of the steps.
   const depth = Number(DEPTH ?? 4) - 2
-  const outcomes = ['APPLIED', 'CONFLICT UNKNOWN_CONTEXT', 'redo fails with CONFLICT']
+  const outcomes = ['APPLIED', 'OUTCOME_UNKNOWN']
 
   for (const [type, policy] of PAIRS) {
     if (DEPTH === undefined && !WITH_RESTARTS.includes(`${type} ${policy}`)) continue
 
-    it(`stores each edit once or fails, with the type ${type} under ${policy}`, () =>
+    it(`stores each edit once, with the type ${type} under ${policy}`, () =>
       assertKept(enumerateRestarts(RIG, type, policy, depth), outcomes)).timeout(0)
   }
 
   for (const clock of ['behind', 'equal', 'ahead']) {
-    it(`stores each edit once or fails after a restart with the clock ${clock}`, () => {
+    it(`stores each edit once after a restart with the clock ${clock}`, () => {
       const first = ['commit', `restart with the clock ${clock}`]
       return assertKept(enumerateRestarts(RIG, 'list', 'auto', depth - 1, first), outcomes)
     }).timeout(0)

@@ -80,6 +80,8 @@ function noEdits() {
     hasExpiredBlindly: false,
     /** The tags of that put and of the edits since. */
     added: new Set<number>(),
+    /** It has made an edit when a value seemed to have expired. */
+    followsExpiry: false,
     /** It has created the key again after it saw that put expire. */
     hasRecreated: false,
     /** The tags that expired then, unless a put has named them again. */
@@ -198,6 +200,8 @@ export class Run {
     const { session, key, type, edits, shown } = this
     const visible = this.tagsOf(session.get(key))
     let removed: number[] = []
+    const hasTtl = this.isBrief(this.fetched) || edits.steps.has('put with TTL')
+    edits.followsExpiry ||= hasTtl && session.get(key) === undefined
     // A commit revokes an expiry that only a clock that is ahead has shown.
     const isPutOver = edits.hasExpired && session.get(key) === undefined && this.aheadMicros === 0
     edits.hasRecreated = step !== 'delete' && (edits.hasRecreated || isPutOver)
@@ -237,8 +241,11 @@ export class Run {
       if (edits.expired.size > 0) edits.overwrite = ''
       edits.hasRecreated = false
     }
-    // A put or delete that is redone replaces the stored value.
-    if (edits.overwrite !== '') for (const tag of this.tagsOf(stored?.value)) edits.removed.add(tag)
+    // A delete that is redone removes the stored value, and a put wins where both have changed it.
+    const isMerged =
+      this.sequence.type === 'json' && !edits.steps.has('delete') && !edits.followsExpiry
+    if (edits.overwrite !== '' && !isMerged)
+      for (const tag of this.tagsOf(stored?.value)) edits.removed.add(tag)
     edits.hasWaited.clear()
     this.hasRead()
     return true
@@ -253,6 +260,7 @@ export class Run {
         .then(([it]) => it?.outcome ?? 'NONE', codeOf)
     const before = this.stored
     let outcome = await send()
+    // For the comparison with releases before 0.16.0.
     if (outcome === 'CLOCK_AHEAD') outcome = await send()
     assert.match(outcome, /^(APPLIED|MERGED|WON|LOST|NONE|CONFLICT)/, nameOf(this.sequence))
     await this.readStored()
@@ -279,8 +287,7 @@ export class Run {
     const isOfNextOwner = hadValue && missed.has('other creates') && before
     const hasPut = [...edits.steps].some((step) => step.startsWith('put'))
     const isExcused =
-      edits.hasWaited.has('retention passes') ||
-      (this.isBrief(fetched) && edits.hasWaited.has('TTL passes')) ||
+      (this.isBrief(fetched) && Object.keys(WAITS).some((wait) => edits.hasWaited.has(wait))) ||
       (this.isBrief(fetched) && this.aheadMicros > 0 && hasPut)
     const mayHaveExpired =
       (edits.steps.has('put with TTL') || this.isBrief(fetched)) &&

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { Client, OfflineSession } from '../../../src/client/api/client.ts'
 import type { Value } from '../../../src/client/wire/values.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
-import { createKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
+import { createKeyspace, dropKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
 import { runDemo } from '../../../examples/offline-shopping-list.ts'
 import { RELEASE } from '../../../src/base/release.ts'
 import { releaseAt } from '../rig/releases.ts'
@@ -88,22 +88,31 @@ describe('an offline session', () => {
     cluster.assertHealthy()
   })
 
-  it('keeps its edits if their merges parse more than cluster version 12 allows', async () => {
-    await start(1, releaseAt(12))
-    // One shard parses three versions of each: 9 MB, for a commit of 3 MB.
-    const keys = ['{large}:1', '{large}:2', '{large}:3']
-    const pad = 'x'.repeat(1_000_000)
-    for (const key of keys) await waitFor(home.put(key, { pad }))
-    const edits = await session(...keys)
-    for (const key of keys) {
-      edits.mergePatch(key, { mine: 1 })
-      await waitFor(home.mergePatch(key, { theirs: 1 }, { omitValue: true }))
+  it('keeps its edits, and writes nothing, below cluster version 15', async () => {
+    await start(1, releaseAt(14))
+    await waitFor(home.put('n', 1n))
+    const edits = await session('n')
+    edits.increment('n')
+    for (const each of [edits, OfflineSession.import(edits.export())]) {
+      assert.equal((await sdk.errorOf(each.commit(line))).code, 'UNIMPLEMENTED')
+      assert.equal(each.pending.length, 1)
     }
-    assert.equal((await sdk.errorOf(edits.commit(line))).code, 'TXN_TOO_LARGE')
-    assert.equal(edits.pending.length, 3)
-    await waitFor(edits.redo(line, keys))
-    await waitFor(edits.commit(line))
-    for (const key of keys) assert.deepEqual(await stored(key), { pad, mine: 1, theirs: 1 })
+    assert.equal(await stored('n'), 1n)
+  })
+
+  it('commits more keys than one transaction holds, some at a time', async () => {
+    await start(1)
+    const edits = await session()
+    for (let at = 0; at < 1_100; at++) edits.put(Uint8Array.of(255, at >> 8, at), at)
+    edits.put('last', 'one')
+    const { code, message } = await sdk.errorOf(edits.commit(line))
+    assert.deepEqual([code, message.includes('commit(kv, { keys })')], ['TXN_TOO_LARGE', true])
+    const [only, ...others] = await waitFor(edits.commit(line, { keys: ['last', 'last', 'clean'] }))
+    assert.deepEqual([only!.key, others, edits.pending.length], ['last', [], 1_100])
+    assert.deepEqual(await waitFor(edits.commit(line, { keys: [] })), [])
+    while (edits.pending.length > 0)
+      await waitFor(edits.commit(line, { keys: edits.pending.slice(0, 600) }))
+    assert.equal(await waitFor(home.getInt(Uint8Array.of(255, 4, 75))), 1_099n)
   })
 
   it('aborts entirely if a key cannot be merged, and explains each such key', async () => {
@@ -165,7 +174,10 @@ describe('an offline session', () => {
     before.put('note', 'brand new', { onConflict: 'text' })
     const after = OfflineSession.import(before.export(), { wallMicros })
     assert.equal(after.export(), before.export())
-    assert.deepEqual(after.pending, before.pending)
+    assert.deepEqual(
+      after.pending,
+      before.pending.map((edit) => ({ ...edit, inDoubt: true })),
+    )
     after.increment('n', 1n)
     await waitFor(home.increment('n', 10n))
     const results = await waitFor(after.commit(line))
@@ -201,46 +213,43 @@ describe('an offline session', () => {
     assert.deepEqual(await stored(second!), ['a', 'b'])
   })
 
-  it('continues without a gap after a commit whose response was lost', async () => {
+  it('is in doubt after a commit without a response, and says to commit again', async () => {
     await start(1)
     await waitFor(home.put('n', 10n))
     const edits = await session('n')
     edits.increment('n', 5n)
-    const kept = edits.export()
-    await commitWithLostResponse(edits)
-    const again = OfflineSession.import(kept, { wallMicros })
+    await waitFor(edits.commit(line))
+    edits.increment('n', 2n)
+    const imported = OfflineSession.import(edits.export(), { wallMicros })
     cluster.crash(1)
-    const lost = await sdk.errorOf(again.commit(line, { timeoutMs: 500 }))
-    assert.equal(lost.code, 'OUTCOME_UNKNOWN')
-    assert.equal(again.pending[0]?.inDoubt, true)
+    const { code, message } = await sdk.errorOf(edits.commit(line, { timeoutMs: 500 }))
+    assert.deepEqual([code, edits.pending[0]!.inDoubt], ['OUTCOME_UNKNOWN', true])
+    assert.match(message, /may not have happened\. Commit again/)
+    // It could not read its receipts.
+    assert.equal((await sdk.errorOf(imported.commit(line, { timeoutMs: 500 }))).code, 'RETRY')
     await cluster.start(1)
     await cluster.ready()
-    again.increment('n', 2n)
-    const [result] = await waitFor(again.commit(line))
-    assert.deepEqual([result?.outcome, result?.value], ['APPLIED', 17n])
+    for (const each of [edits, imported]) await waitFor(each.commit(line))
     assert.equal(await stored('n'), 17n)
   })
 
-  it('fails with BASE_GONE after a merge it has not seen, and redo applies only what is missing', async () => {
+  it('continues after a commit that it has not seen, as the only writer or after a merge', async () => {
     await start(1)
-    await waitFor(home.put('n', 10n))
-    const edits = await session('n')
-    edits.increment('n', 5n)
-    const kept = edits.export()
-    await waitFor(home.increment('n', 100n))
-    await commitWithLostResponse(edits)
-    const again = OfflineSession.import(kept, { wallMicros })
-    cluster.crash(1)
-    await sdk.errorOf(again.commit(line, { timeoutMs: 500 }))
-    await cluster.start(1)
-    await cluster.ready()
-    again.increment('n', 2n)
-    const [conflict] = await sdk.conflictsOf(again.commit(line))
-    assert.deepEqual([conflict?.reason, conflict?.theirs?.value], ['BASE_GONE', 115n])
-    await waitFor(again.redo(line, ['n']))
-    assert.equal(again.get('n'), 117n, 'the five are in it already')
-    await waitFor(again.commit(line))
-    assert.equal(await stored('n'), 117n)
+    for (const [others, outcome] of [
+      [0n, 'APPLIED'],
+      [100n, 'MERGED'],
+    ] as const) {
+      await waitFor(home.put('n', 10n))
+      const edits = await session('n')
+      edits.increment('n', 5n)
+      const kept = edits.export()
+      if (others > 0n) await waitFor(home.increment('n', others))
+      await commitWithLostResponse(edits)
+      const again = OfflineSession.import(kept, { wallMicros })
+      again.increment('n', 2n)
+      const [result] = await waitFor(again.commit(line))
+      assert.deepEqual([result!.outcome, result!.value], [outcome, 17n + others])
+    }
   })
 
   it('recognizes its redone edits in a commit that arrives late', async () => {
@@ -249,20 +258,15 @@ describe('an offline session', () => {
     const edits = await session('n')
     edits.increment('n', 5n)
     const inFlight = edits.export()
-    // The commit's outcome is unknown; the edit is redone on top of later writes.
     await waitFor(home.increment('n', 100n))
     await waitFor(edits.redo(line, ['n']))
-    const kept = edits.export()
     await commitWithLostResponse(OfflineSession.import(inFlight, { wallMicros }))
-    const again = OfflineSession.import(kept, { wallMicros })
-    again.increment('n', 2n)
-    await sdk.conflictsOf(again.commit(line))
-    await waitFor(again.redo(line, ['n']))
-    await waitFor(again.commit(line))
+    edits.increment('n', 2n)
+    await waitFor(edits.commit(line))
     assert.equal(await stored('n'), 117n, 'the five once')
   })
 
-  it('redates edits that a fast clock dated in the future', async () => {
+  it('commits edits that a fast clock dated in the future, which then outrank no later edit', async () => {
     await start(1)
     await waitFor(home.put('n', 1n))
     let ahead = 0
@@ -270,19 +274,19 @@ describe('an offline session', () => {
     await waitFor(edits.fetch(line, ['n']))
     ahead = 3_600_000_000
     edits.increment('n', 1n)
-    await assert.rejects(waitFor(edits.commit(line)), { code: 'CLOCK_AHEAD' })
     const [result] = await waitFor(edits.commit(line))
     assert.deepEqual([result?.outcome, result?.value], ['APPLIED', 2n])
-    edits.increment('n', 1n)
-    assert.equal((await waitFor(edits.commit(line)))[0]?.value, 3n)
+    edits.put('n', 3n, { onConflict: 'lww' })
+    await cluster.time.pass(100)
+    await waitFor(home.put('n', 4n))
+    assert.equal((await waitFor(edits.commit(line)))[0]?.outcome, 'LOST')
   })
 
-  it('commits edits with their saved dates, so that none is applied twice', async () => {
+  it('redoes only the edits that no commit has stored', async () => {
     await start(1)
     const keys = ['from', 'to']
     for (const key of keys) await waitFor(home.put(key, 100n))
     const edits = await session(...keys)
-    // Within one microsecond, so the second edit is dated after cluster time.
     edits.increment('from', -7n)
     edits.increment('to', 7n)
     const kept = edits.export()
@@ -309,7 +313,7 @@ describe('an offline session', () => {
     assert.equal(await stored('k'), undefined)
   })
 
-  it("takes the keyspace of the client that creates it, and warns if it ignores a client's", async () => {
+  it('takes the keyspace of the client that creates it, and fails if it has none and its client has another', async () => {
     await start(1)
     const { node } = cluster.node(1)
     const clientIn = async (keyspace: string): Promise<Client> => {
@@ -331,6 +335,18 @@ describe('an offline session', () => {
     const refusal = { code: 'INVALID_ARGUMENT', message: /client uses .*kv\.offlineSession/ }
     await assert.rejects(waitFor(unnamed().fetch(shop, ['a'])), refusal)
     for (const kv of [shop, depot]) await assert.rejects(commit(unnamed(), kv), refusal)
+
+    const early = unnamed()
+    early.put('implied', 1n)
+    early.put('explicit', 1n, { keyspace: 'default' })
+    await assert.rejects(waitFor(early.commit(shop)), refusal)
+    const moved = OfflineSession.import(early.export(), { keyspace: 'shop', wallMicros })
+    const results = await waitFor(moved.commit(shop))
+    assert.deepEqual(
+      results.map(({ keyspace, key }) => `${keyspace} ${key}`),
+      ['shop implied', 'default explicit'],
+    )
+    assert.throws(() => OfflineSession.import(moved.export(), { keyspace: 'depot' }), /not "depot"/)
   })
 
   it('shares no object with the program', () => {
@@ -369,6 +385,48 @@ describe('an offline session', () => {
     assert.equal((await waitFor(home.get('n', { keyspace })))?.value, 2n)
   })
 
+  it('discards edits without a connection, and those of a keyspace that was dropped', async () => {
+    await start(1)
+    const { node } = cluster.node(1)
+    const coupons = { keyspace: 'coupons' }
+    await waitFor(createKeyspace(node, new wire.CreateKeyspaceRequest({ name: 'coupons' })))
+    await waitFor(home.put('n', 10n))
+    const edits = await session('n')
+    edits.increment('n', 5n)
+    edits.put('new', 'one')
+    edits.discard(['n', 'new', 'never seen'])
+    assert.deepEqual([edits.get('n'), edits.get('new'), edits.pending], [10n, undefined, []])
+    edits.increment('n', -1n)
+    edits.put('winter', 1n, coupons)
+    await waitFor(dropKeyspace(node, new wire.DropKeyspaceRequest({ name: 'coupons' })))
+    await cluster.time.pass(1_000)
+    assert.equal((await sdk.errorOf(edits.commit(line))).code, 'KEYSPACE_UNKNOWN')
+    const misspelled = edits.takeTheirs(line, ['winter'], { keyspace: 'cupons' })
+    assert.equal((await sdk.errorOf(misspelled)).code, 'KEYSPACE_UNKNOWN')
+    await waitFor(edits.takeTheirs(line, ['winter'], coupons))
+    await waitFor(edits.commit(line))
+    assert.equal(await stored('n'), 9n)
+  })
+
+  it('refuses edits that are older than receipts, until a redo is forced', async () => {
+    await start(1)
+    await waitFor(home.put('n', 10n))
+    const edits = await session('n')
+    edits.increment('n')
+    const since = (days: number): OfflineSession => {
+      const older = (_: string, micros: string) => `"since":${Number(micros) - days * 864e8}`
+      return OfflineSession.import(edits.export().replace(/"since":(\d+)/, older), { wallMicros })
+    }
+    const [old, recent] = [since(91), since(89)]
+    for (const call of [() => old.commit(line), () => old.redo(line, ['n'])]) {
+      const { code, details } = await sdk.errorOf(call())
+      assert.deepEqual([code, details.keys.map(({ key }) => key)], ['RECEIPT_EXPIRED', ['n']])
+    }
+    await waitFor(old.redo(line, ['n'], { force: true }))
+    for (const each of [old, recent, since(91)]) await waitFor(each.commit(line))
+    assert.equal(await stored('n'), 11n)
+  })
+
   it('keeps edits made during a commit for the next commit', async () => {
     await start(1)
     await waitFor(home.put('n', 1n))
@@ -376,8 +434,8 @@ describe('an offline session', () => {
     edits.increment('n', 1n)
     const committing = edits.commit(line)
     edits.increment('n', 10n)
-    await waitFor(committing)
-    assert.equal(await stored('n'), 2n)
+    const [result] = await waitFor(committing)
+    assert.deepEqual([result!.value, await stored('n'), edits.get('n')], [2n, 2n, 12n])
     assert.equal(edits.pending.length, 1)
     await waitFor(edits.commit(line))
     assert.equal(await stored('n'), 12n)
@@ -398,9 +456,12 @@ describe('an offline session', () => {
     assert.throws(() => new OfflineSession({ actor: '@store' }), { code: 'INVALID_ARGUMENT' })
     const text = edits.export()
     const damages = [
-      ...['', '{}', text.slice(0, -5), text.replace('"2"', '"2.5"')],
-      text.replace('"2"', `"${2n ** 63n}"`),
-      text.replace('"int": "2"', '"string": "\\ud800"'),
+      ...['', '{}', text.slice(0, -5), text.replace('"by":"1"', '"by":"1.5"')],
+      text.replace('"by":"1"', `"by":"${2n ** 63n - 1n}"`),
+      text.replace('"int":"1"', '"string":"\\ud800"'),
+      text.replace('"op":"increment","by":"1"', '"op":"put","delta":[[0,3]]'),
+      text.replace('"op":"increment","by":"1"', '"op":"put","digest":"0123456789abcdef"'),
+      text.replace(/"writer":"../, '"writer":"'),
     ]
     for (const damaged of damages) {
       assert.notEqual(damaged, text)

@@ -14,23 +14,32 @@ export interface Seen {
 export interface Write {
   /** Undefined = a delete. */
   readonly value: Doc | undefined
-  readonly expiresAt?: number | 'keep'
+  readonly expiresAt?: number
   readonly seen?: Seen
   readonly policy?: string
   readonly actor?: string
-  /** When an offline edit was made. */
-  readonly editedAt?: number
-  /** An offline edit has deleted the value that it had seen, and then created this one. */
-  readonly recreates?: boolean
+}
+
+/** The result of offline edits, as docs/guide/offline.md describes it. */
+export interface OfflineWrite {
+  readonly value: Doc | undefined
+  readonly expiresAt: number
+  readonly policy: string
+  readonly actor: string
+  readonly editedAt: number
+  /** What the edits started from. Its `count` is that of the fetch, or of the last own commit. */
+  readonly base: Seen
+  /** The number of versions by which the value of the base had been created. */
+  readonly createdBy: number
+  readonly start: 'same' | 'deleted' | 'expired'
+  readonly isPatch: boolean
 }
 
 interface Stored {
   readonly value: Doc | undefined
-  readonly at: number
   readonly expiresAt: number
   /** When the value was chosen, which decides under `lww`. */
   readonly madeAt: number
-  readonly write: Write
   /** The key had no value at some point since the previous version. */
   readonly followsGap: boolean
 }
@@ -40,6 +49,8 @@ export type Outcome = 'APPLIED' | 'MERGED' | 'WON' | 'LOST' | 'CONFLICT'
 export class ReferenceKey {
   now = 0
   private readonly versions: Stored[] = []
+  /** For each actor, the number of versions after its last offline commit. */
+  private readonly commits = new Map<string | undefined, number>()
 
   read(): Seen {
     const head = this.versions.at(-1)
@@ -50,73 +61,94 @@ export class ReferenceKey {
     }
   }
 
-  hadValueAt(time: number): boolean {
-    const version = this.versions.findLast(({ at }) => at <= time)
-    return version?.value !== undefined && version.expiresAt > time
-  }
-
   get expires(): boolean {
     return this.read().value !== undefined && this.versions.at(-1)!.expiresAt < Infinity
   }
 
-  /** The time of the newest offline edit of an actor among the versions after `count`; 0 = none. */
-  lastEditOf(actor: string | undefined, count = 0): number {
-    const edits = this.versions.slice(count).filter(({ write }) => write.actor === actor)
-    return Math.max(0, ...edits.map(({ write }) => write.editedAt ?? 0))
-  }
-
   /** @param isReplacement the same transaction has deleted the key first */
   write(write: Write, isReplacement = false): Outcome {
-    const { seen, policy, actor, editedAt, value } = write
+    const { seen, policy, value, expiresAt = Infinity } = write
     const current = this.read().value
-    const store = (outcome: Outcome, result: Doc | undefined, madeAt: number): Outcome => {
-      const kept = current === undefined ? Infinity : this.versions.at(-1)!.expiresAt
+    const kept = this.read().expiresAt
+    const store = (outcome: Outcome, result: Doc | undefined): Outcome => {
       const missesExpiry =
-        outcome === 'MERGED' &&
-        !write.recreates &&
-        (write.expiresAt ?? Infinity) === Infinity &&
-        kept !== seen?.expiresAt
-      const keeps = outcome === 'LOST' || write.expiresAt === 'keep' || missesExpiry
-      const expiresAt = keeps ? kept : (write.expiresAt ?? Infinity)
-      const isNew = isReplacement || (write.recreates === true && outcome !== 'LOST')
-      const followsGap = current === undefined || isNew
-      this.versions.push({ value: result, at: this.now, expiresAt, madeAt, write, followsGap })
-      return outcome
+        outcome === 'MERGED' && expiresAt === Infinity && kept !== seen?.expiresAt
+      return this.store(outcome, result, missesExpiry ? kept : expiresAt, this.now, isReplacement)
     }
-    const madeAt = editedAt ?? this.now
-    if (seen === undefined) return store('APPLIED', value, madeAt)
-    if (editedAt === this.lastEditOf(actor)) return 'APPLIED'
-    const hasUnseenOwnEdit = this.lastEditOf(actor, seen.count) > 0
-    if (editedAt !== undefined && (hasUnseenOwnEdit || editedAt < this.lastEditOf(actor))) {
-      return 'CONFLICT'
-    }
+    if (seen === undefined) return store('APPLIED', value)
     const later = this.versions.slice(seen.count)
     const removedNothing = later.every((it) => it.value === undefined && it.followsGap)
     const missed = removedNothing ? [] : later
-    if (policy === 'lww') {
-      if (missed.length === 0) return store('APPLIED', value, madeAt)
-      const theirs = missed.at(-1)!.madeAt
-      return madeAt > theirs ? store('WON', value, madeAt) : store('LOST', current, theirs)
-    }
+    if (policy === 'lww') return store(missed.length === 0 ? 'APPLIED' : 'WON', value)
     const wasDeleted =
       seen.value !== undefined && (current === undefined || missed.some((it) => it.followsGap))
-    if (missed.length === 0 && !wasDeleted) return store('APPLIED', value, madeAt)
+    if (missed.length === 0 && !wasDeleted) return store('APPLIED', value)
     if (policy === 'abort') return 'CONFLICT'
-    if (current === undefined && value === undefined) return store('MERGED', undefined, this.now)
-    if (current === undefined && write.recreates) return store('MERGED', value, this.now)
+    if (current === undefined && value === undefined) return store('MERGED', undefined)
+    const hasUnseenOwnEdit = (this.commits.get(write.actor) ?? 0) > seen.count
     if (wasDeleted || current === undefined || hasUnseenOwnEdit) return 'CONFLICT'
-    if (value === undefined || write.recreates) {
-      const isUnchanged = seen.value && FIELDS.every((name) => seen.value![name] === current[name])
-      return isUnchanged ? store('MERGED', value, this.now) : 'CONFLICT'
-    }
+    if (value === undefined)
+      return isSame(seen.value, current) ? store('MERGED', value) : 'CONFLICT'
     const merged = merge(seen.value ?? {}, current, value)
+    return merged === undefined ? 'CONFLICT' : store('MERGED', merged)
+  }
+
+  writeOffline(write: OfflineWrite): Outcome {
+    const outcome = this.resolveOffline(write)
+    if (outcome !== 'CONFLICT') this.commits.set(write.actor, this.versions.length)
+    return outcome
+  }
+
+  private resolveOffline(write: OfflineWrite): Outcome {
+    const { value, policy, editedAt, base, start, isPatch } = write
+    const { value: current, expiresAt: theirExpiry, count } = this.read()
+    const head = this.versions.at(-1)
+    const before = start === 'expired' ? undefined : base.value
+    const isBase = isSame(before, current)
+    const replaces = policy === 'lww' && !isPatch
+    const keepsTtl = start === 'same' && write.expiresAt === base.expiresAt
+    const inherits = keepsTtl && current !== undefined && (isBase || !replaces)
+    const expiresAt = inherits ? theirExpiry : write.expiresAt
+    const store = (outcome: Outcome, result: Doc | undefined, madeAt: number): Outcome =>
+      this.store(outcome, result, expiresAt, madeAt, start !== 'same')
+    if (isBase && count === base.count) return store('APPLIED', value, editedAt)
+    if (policy === 'lww' && head !== undefined && head.madeAt > editedAt)
+      return this.store('LOST', current, theirExpiry, head.madeAt, false)
+    const creates = before === undefined || start !== 'same'
+    if (current === undefined && (creates || value === undefined))
+      return store('APPLIED', value, editedAt)
+    if (value !== undefined && expiresAt <= this.now) return 'CONFLICT'
+    if (start === 'expired' && !replaces) return 'CONFLICT'
+    if (policy === 'lww') return store('WON', value, editedAt)
+    const isRecreated = before && this.versions.slice(write.createdBy).some((it) => it.followsGap)
+    if (policy === 'abort' || current === undefined || isRecreated) return 'CONFLICT'
+    if (value === undefined || start !== 'same')
+      return isBase ? store('MERGED', value, this.now) : 'CONFLICT'
+    const merged = merge(before ?? {}, current, value)
     return merged === undefined ? 'CONFLICT' : store('MERGED', merged, this.now)
+  }
+
+  private store(
+    outcome: Outcome,
+    value: Doc | undefined,
+    expiresAt: number,
+    madeAt: number,
+    isNew: boolean,
+  ): Outcome {
+    const followsGap = isNew || this.read().value === undefined
+    this.versions.push({ value, expiresAt: value ? expiresAt : Infinity, madeAt, followsGap })
+    return outcome
   }
 }
 
 const FIELDS = ['n', 't', 'x'] as const
 
-function merge(base: Doc, theirs: Doc, mine: Doc): Doc | undefined {
+export function isSame(a: Doc | undefined, b: Doc | undefined): boolean {
+  return a && b ? FIELDS.every((name) => a[name] === b[name]) : a === b
+}
+
+/** @param mineWins whether a field that cannot be merged gets the value of `mine` */
+export function merge(base: Doc, theirs: Doc, mine: Doc, mineWins = false): Doc | undefined {
   const result: Record<string, unknown> = {}
   for (const name of FIELDS) {
     const [before, their, my] = [base[name], theirs[name], mine[name]]
@@ -124,10 +156,11 @@ function merge(base: Doc, theirs: Doc, mine: Doc): Doc | undefined {
     if (my === before) value = their
     else if (their === before) value = my
     else if (their === undefined || my === undefined) {
-      if (their !== my) return undefined
+      if (their !== my && !mineWins) return undefined
+      value = my
     } else if (name === 'n') value = theirs.n! + mine.n! - (base.n ?? 0)
     else if (name === 't') value = Date.parse(theirs.t!) > Date.parse(mine.t!) ? their : my
-    else if (their === my) value = my
+    else if (their === my || mineWins) value = my
     else return undefined
     if (value !== undefined) result[name] = value
   }

@@ -145,7 +145,8 @@ export interface Law {
   readonly types?: readonly string[]
   /** The online operation that removes the value, if its writer has not missed a stored one. */
   removal?(run: Run): object
-  putsOffline?: false
+  /** Whether the ordinary steps edit sessions. */
+  editsOffline?: false
   offlinePolicies?: readonly string[]
   /** A step of its own. */
   step?(run: Run, writer: number): Promise<void>
@@ -172,10 +173,10 @@ async function step(run: Run, law: Law): Promise<void> {
   else if (kind > 11 && run.sessions[writer].pending.length > 0) {
     const policy = run.pick(law.offlinePolicies ?? ['auto', 'auto', 'text', 'abort', 'lww'])
     await run.note(run.commit(writer, policy))
-  } else {
+  } else if (law.editsOffline !== false) {
     const session = run.session(writer)
     if (n % 5 === 0) session.delete(key)
-    else if (n % 2 === 0 || law.putsOffline === false) type.edit(session, key, n)
+    else if (n % 2 === 0) type.edit(session, key, n)
     else session.put(key, type.changed(session.get(key), n), ttl)
   }
   const entry = await kv.get(key)

@@ -277,12 +277,17 @@ describe('documents', () => {
     assert.deepEqual(await run(kv.getJson('rules')), { n: 3, a: 7, b: { c: 5 } })
   })
 
-  it('are committed although an offline test no longer holds', async () => {
-    const session = await sessionWith('tested', { state: 'draft' })
-    session.patch('tested', [{ op: 'test', path: '/state', value: 'draft' }, ...COUNT])
-    await run(kv.put('tested', { state: 'public' }))
-    await run(session.commit(kv))
-    assert.deepEqual(await run(kv.getJson('tested')), { state: 'public', n: 1 })
+  it('are not committed if an offline test no longer holds', async () => {
+    for (const onConflict of ['auto', 'lww'] as const) {
+      const session = await sessionWith('tested', { state: 'draft' })
+      await run(kv.put('tested', { state: 'public' }))
+      await cluster.time.pass(50)
+      session.patch('tested', [{ op: 'test', path: '/state', value: 'draft' }, ...COUNT])
+      const [conflict] = await sdk.conflictsOf(session.commit(kv, { onConflict }))
+      assert.equal(conflict!.reason, 'TEST_FAILED')
+      assert.equal((await sdk.errorOf(session.redo(kv, ['tested']))).code, 'PATCH_FAILED')
+      assert.deepEqual(await run(kv.getJson('tested')), { state: 'public' })
+    }
   })
 
   it('are patched again on top of the stored version when an offline conflict is rebased', async () => {
@@ -292,12 +297,12 @@ describe('documents', () => {
       wallMicros: () => cluster.node(1).node.clock.peek(),
     })
     await run(session.fetch(kv, ['rebased']))
-    session.patch('rebased', COUNT)
-    await run(kv.patch('rebased', COUNT))
+    session.patch('rebased', COUNT, { merge: { '/n': 'atomic' } })
+    await run(kv.mergePatch('rebased', { n: 5 }))
     assert.equal((await sdk.conflictsOf(session.commit(kv)))[0]!.fields![0]!.path, '/n')
     await run(session.redo(kv, ['rebased']))
     await run(session.commit(kv))
-    assert.deepEqual(await run(kv.getJson('rebased')), { n: 3 })
+    assert.deepEqual(await run(kv.getJson('rebased')), { n: 6 })
   })
 
   it('are imported only as canonical text', async () => {

@@ -1,4 +1,4 @@
-/** Conflict detection and resolution, offline edits, and the conflict log. */
+/** Conflict detection and resolution, and the conflict log. */
 import type { MutantGroup } from '../mutant.ts'
 
 const COMPARISON = 'test/shard/comparison.test.ts'
@@ -10,11 +10,9 @@ const DELETIONS = 'test/cluster/conflicts/unseen-deletions.test.ts'
 const ACTUAL = 'test/cluster/conflicts/actual-deletions.test.ts'
 const SEQUENCES = 'test/cluster/conflicts/offline-sequences.test.ts'
 const MODEL = 'test/cluster/conflicts/conflict-model.test.ts'
-const TWO = 'test/cluster/conflicts/offline-two-sessions.test.ts'
-const OFFLINE = 'test/cluster/conflicts/offline-session.test.ts'
 
 export const CONFLICTS: MutantGroup = {
-  title: 'Conflicts and offline edits',
+  title: 'Conflicts',
   mutants: [
     {
       name: 'context-of-any-key',
@@ -161,30 +159,6 @@ export const CONFLICTS: MutantGroup = {
       caughtBy: { tests: [ACTUAL] },
     },
     {
-      name: 'assumed-expiry-merges-as-creation',
-      rule: 'an offline edit after an assumed expiry never merges as a second creation',
-      where: 'src/client/api/offline/offline-key.ts',
-      find: 'mayBeStored || followsExpiry(edit)',
-      put: 'mayBeStored',
-      caughtBy: { tests: [SEQUENCES] },
-    },
-    {
-      name: 'redo-revives-expired-put',
-      rule: 'redo does not replay a put that had expired when a later edit was made',
-      where: 'src/client/api/offline/offline-expiry.ts',
-      find: '.slice(expiredAt + 1)',
-      put: '.slice(Math.min(expiredAt + 1, 0))',
-      caughtBy: { tests: [SEQUENCES] },
-    },
-    {
-      name: 'redone-expiry-deletes',
-      rule: "redo does not turn a put whose TTL has passed into a delete of another writer's value",
-      where: 'src/client/api/offline/offline-expiry.ts',
-      find: '{ ...each, expiry: read.expiry }',
-      put: '{ ...each }',
-      caughtBy: { tests: [SEQUENCES] },
-    },
-    {
       name: 'merge-commits-after-its-expiry',
       rule: 'a merged put commits before its own expiry',
       where: 'src/shard/evaluation/evaluate-operation.ts',
@@ -263,142 +237,6 @@ export const CONFLICTS: MutantGroup = {
       find: 'newestAt(timestamp(logged.at - 1), (newest) => {',
       put: 'newestAt(timestamp(0), (newest) => {',
       caughtBy: { tests: ['test/cluster/requests/sent-twice.test.ts'] },
-    },
-    {
-      name: 'dots-in-doubt-forgotten',
-      rule: 'a dot that may have reached the store is sent with every later edit',
-      where: 'src/client/api/offline/offline-session.ts',
-      find: 'if (error instanceof RingKvError && !isOutcomeUnknown(error)) {',
-      put: 'if (error instanceof RingKvError) {',
-      caughtBy: { tests: [OFFLINE] },
-    },
-    {
-      name: 'unsaved-date-sent',
-      rule: 'an offline edit is sent with the date that the application has saved',
-      where: 'src/client/api/offline/offline-session.ts',
-      find: '.filter(([, { edit }]) => edit !== undefined))',
-      put: '.filter(([, { edit }]) => edit !== undefined).map(([id, state]) => [id, withClampedDates(state, kv.core.dispatcher.clusterClock.now())]))',
-      caughtBy: { tests: [OFFLINE] },
-    },
-    {
-      name: 'redone-twice',
-      rule: 'operations of an edit that the store already has are not applied again',
-      where: 'src/client/api/offline/offline-key.ts',
-      find: 'filter((operation) => firstDateOf(operation) > known)',
-      put: 'filter((operation) => firstDateOf(operation) > known - known)',
-      caughtBy: { tests: [OFFLINE] },
-    },
-    {
-      name: 'first-date-forgotten',
-      rule: 'a redone edit is also identified by its original date, because an earlier commit may still deliver it',
-      where: 'src/client/api/offline/offline-key.ts',
-      find: 'return firstDate ?? date',
-      put: 'return firstDate === undefined ? date : date',
-      caughtBy: { tests: [OFFLINE] },
-    },
-    {
-      name: 'imported-edit-taken-as-unsent',
-      rule: 'an imported edit may have been sent',
-      where: 'src/client/api/offline/offline-session.ts',
-      find: 'byIdentity(keys.map(imported))',
-      put: 'byIdentity(keys)',
-      caughtBy: { tests: [LATE] },
-    },
-    {
-      name: 'redo-forgets-doubt',
-      rule: 'an edit that may have been sent remains in doubt after a redo',
-      where: 'src/client/api/offline/offline-key.ts',
-      find: 'maybeSentThrough: newestMaybeSent(before)',
-      put: 'maybeSentThrough: 0',
-      caughtBy: { tests: [LATE] },
-    },
-    {
-      name: 'unsent-edit-taken-as-stored',
-      rule: 'redo skips an edit only if a commit of this session has stored it',
-      where: 'src/client/api/offline/offline-stored.ts',
-      find: 'if (isOwnEvent(pending, event)) {',
-      put: 'if (isOwnEvent(pending, event) || !event.isPruned) {',
-      caughtBy: { tests: [TWO] },
-    },
-    {
-      name: 'undecided-edit-replayed',
-      rule: 'redo fails if a later commit of the actor may include an exported edit',
-      where: 'src/client/api/offline/offline-stored.ts',
-      find: 'if (hasCopy && !isPruned) return true',
-      put: 'if (hasCopy && !isPruned) return false',
-      caughtBy: { tests: [TWO] },
-    },
-    {
-      name: 'export-taken-as-unsent',
-      rule: 'an import may have committed an edit that was exported',
-      where: 'src/client/api/offline/offline-session.ts',
-      find: 'this.keys.set(id, exported(state))',
-      put: 'this.keys.set(id, { ...exported(state), exportedThrough: 0 })',
-      caughtBy: { tests: [TWO] },
-    },
-    {
-      name: 'equal-dot-taken-as-proof',
-      rule: "a commit is the session's own only if its version is what the edit would have written",
-      where: 'src/client/api/offline/offline-recognize.ts',
-      find: 'resultsIn(each, event) ?? maybeSent',
-      put: 'resultsIn(each, event) !== undefined || maybeSent',
-      caughtBy: { tests: [TWO] },
-    },
-    {
-      name: 'equal-put-taken-as-stored',
-      rule: 'an unsent put is not taken for an equal one whose value has been replaced',
-      where: 'src/client/api/offline/offline-recognize.ts',
-      find: 'const isFetched = state.read.context.length > 0',
-      put: 'const isFetched = state.read.context.length >= 0',
-      caughtBy: { tests: [TWO] },
-    },
-    {
-      name: 'tie-found-after-writing',
-      rule: "a commit of several keys writes none if one edit has the dot of another session's",
-      where: 'src/client/api/offline/offline-commit.ts',
-      find: 'if (ties.size > 0) throw tieError(ties, states)',
-      put: 'if (ties.size < 0) throw tieError(ties, states)',
-      caughtBy: { tests: [TWO] },
-    },
-    {
-      name: 'tie-reported-as-applied',
-      rule: 'an edit that the store took for a repetition of another stays pending',
-      where: 'src/client/api/offline/offline-ties.ts',
-      find: 'if (result.timestamp === timestamp) return',
-      put: 'if (result.timestamp <= timestamp) return',
-      caughtBy: { tests: [TWO] },
-    },
-    {
-      name: 'concurrent-tie-unnoticed',
-      rule: 'a commit of several keys checks afterwards that each was written',
-      where: 'src/client/api/offline/offline-ties.ts',
-      find: 'read.timestamp < timestamp',
-      put: 'read.timestamp > timestamp',
-      caughtBy: { tests: [TWO] },
-    },
-    {
-      name: 'clamped-export-redone',
-      rule: 'an exported edit that is dated ahead may have been committed under any earlier date',
-      where: 'src/client/api/offline/offline-key.ts',
-      find: 'first <= copied ? earliest : dot',
-      put: 'first <= copied ? dot : dot',
-      caughtBy: { tests: [TWO] },
-    },
-    {
-      name: 'clamped-before-redo',
-      rule: 'an edit that was dated ahead is no part of a commit that was made before it',
-      where: 'src/client/api/offline/offline-key.ts',
-      find: '(each.date <= dot ? each.date : first) + 1',
-      put: 'first + 1',
-      caughtBy: { tests: [TWO] },
-    },
-    {
-      name: 'refused-dot-kept',
-      rule: 'a dot in doubt that is too far ahead does not block later commits',
-      where: 'src/client/api/offline/offline-key.ts',
-      find: 'dot <= now + REFUSED_AHEAD_MICROS',
-      put: 'dot <= now * REFUSED_AHEAD_MICROS',
-      caughtBy: { tests: [SEQUENCES] },
     },
     {
       name: 'offline-edit-restores-expiry',

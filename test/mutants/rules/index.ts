@@ -46,6 +46,7 @@ import { RESERVATIONS_GROUP } from './reservations.ts'
 import { ROLLING_GROUP } from './rolling.ts'
 import { SCANS } from './scans.ts'
 import { SPLITS } from './splits.ts'
+import { OFFLINE } from './offline.ts'
 import { OUTCOMES_GROUP } from './outcomes.ts'
 import { SLOW_NODES } from './slow-nodes.ts'
 import { STORAGE } from './storage.ts'
@@ -74,6 +75,7 @@ export const GROUPS: readonly MutantGroup[] = [
   READ_INTERVALS,
   REFUSALS,
   CONFLICTS,
+  OFFLINE,
   RECEIPTS_GROUP,
   READS_GROUP,
   GARBAGE_GROUP,

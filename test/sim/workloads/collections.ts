@@ -125,6 +125,7 @@ export class Collections implements Workload {
       offline: async (kv: Client) => {
         const session = kv.offlineSession({
           wallMicros: () => this.world.cluster.time.nowMs * 1000,
+          random,
         })
         await session.fetch(kv, [key], options)
         session.mergePatch(key, this.values.change(random), { keyspace })

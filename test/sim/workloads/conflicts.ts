@@ -2,6 +2,7 @@
  * Workload: offline sessions. Devices edit without a connection and commit later, in conflict with
  * each other and with online writers. A device saves its session before every commit. After a crash
  * it restores the saved session and commits again, without knowing the outcome of the last commit.
+ * It also commits only some keys, and commits exports that it saved earlier.
  *
  * The checks use sums and sets, independently of how the store merges: every change that a device
  * made and did not drop is in the result exactly once. Amounts move between counters in one commit,
@@ -40,6 +41,9 @@ const GATE = 'offline-gate'
 const GATE_RULES = { '/visitors': 'counter', '/lastBy': 'lww' } as const
 const ACCOUNT = 'offline-account'
 const KEYS = [...COUNTERS, GUARDED, ...LISTS, TEXT, REGISTER, GATE, ACCOUNT]
+
+/** The edits of these are never discarded, so any export may commit them. */
+const COUNTED = [...COUNTERS, GUARDED, ...LISTS, GATE]
 
 const POLICIES = new Map<string, Policy>([
   [GUARDED, 'abort'],
@@ -202,6 +206,7 @@ class Device {
   private session: OfflineSession
   /** The saved session, from which the next process restarts. */
   private saved: string
+  private readonly earlierExports: string[] = []
   /** Lines that the device wants in the text. */
   private readonly ownLines = new Set<string>()
   private edits = 0
@@ -211,11 +216,13 @@ class Device {
     this.expected = expected
     this.random = world.random.fork()
     this.name = `tablet-${number}`
-    this.session = new OfflineSession({ actor: this.name, wallMicros: this.wallMicros })
+    this.session = new OfflineSession({ actor: this.name, ...this.options })
     this.saved = this.session.export()
   }
 
-  private readonly wallMicros = (): number => this.world.cluster.time.nowMs * 1000
+  private get options() {
+    return { wallMicros: () => this.world.cluster.time.nowMs * 1000, random: this.random }
+  }
 
   async live(): Promise<void> {
     try {
@@ -224,7 +231,12 @@ class Device {
         if (this.random.float() < 0.25)
           await this.attempt('fetch', (clientProcess) => this.fetch(clientProcess))
         for (let i = this.random.integer(0, 3); i > 0; i--) this.edit()
-        if (this.random.float() < 0.4) await this.commit()
+        if (this.random.float() < 0.1) this.earlierExports.push(this.session.export())
+        const pick = this.random.float()
+        if (pick < 0.3) await this.commit()
+        else if (pick < 0.4) await this.commit(choose(this.random, [COUNTERS, LISTS, COUNTED]))
+        else if (pick < 0.47 && this.earlierExports.length > 0)
+          await this.commitCopy(choose(this.random, this.earlierExports))
       }
     } catch (error) {
       this.world.violation(error)
@@ -237,6 +249,7 @@ class Device {
       await this.commit()
       await this.world.pause(RETRY_MS)
     }
+    for (const text of this.earlierExports.slice(-3)) await this.commitCopy(text)
   }
 
   // ---- offline
@@ -329,13 +342,24 @@ class Device {
 
   // ---- online
 
-  private async commit(): Promise<void> {
+  private async commitCopy(text: string): Promise<void> {
+    const copy = OfflineSession.import(text, this.options)
+    await this.attempt('commit a copy', async ({ client }) => {
+      const results = await copy.commit(client, { keys: COUNTED, timeoutMs: 2_000 })
+      return `${results.length} keys`
+    })
+  }
+
+  private async commit(some?: readonly string[]): Promise<void> {
     const { session } = this
     const ended = await this.attempt('commit', async (clientProcess) => {
       const timeoutMs = choose(this.random, [200, 1_000, 5_000])
       const register = session.get(REGISTER)
       const wasInDoubt = session.pending.some(({ inDoubt }) => inDoubt)
-      const committing = session.commit(clientProcess.client, { timeoutMs })
+      const committing = session.commit(clientProcess.client, {
+        timeoutMs,
+        ...(some && { keys: some }),
+      })
       if (this.random.float() < 0.2) {
         this.count(`${this.name}-${++this.edits}`)
         this.saved = session.export()
@@ -354,13 +378,8 @@ class Device {
         const policy = POLICIES.get(key)
         assert(policy !== 'lww' || reason === 'UNKNOWN_CONTEXT', `${key}: ${reason}`)
         assert(reason !== 'POLICY_ABORT' || policy === 'abort', `${key}: ${reason}`)
-        assert(
-          detail?.kind !== 'unknown' ||
-            key === ACCOUNT ||
-            detail.cause === 'PREVIOUS_DOT_MISSING' ||
-            detail.cause === 'OWN_DOT_OLD',
-          `${key}: ${JSON.stringify(detail)}`,
-        )
+        assert(detail?.kind !== 'unknown' || key === ACCOUNT, `${key}: ${JSON.stringify(detail)}`)
+        assert(!key.startsWith('offline-counter'), `${key}: increments conflict with ${reason}`)
         return key
       })
       await this.attempt('settle conflicts', (clientProcess) =>
@@ -416,10 +435,11 @@ class Device {
     } catch (error) {
       trace.record('device not', 0, 0, 0, `${this.name}: ${String(error)}`)
       if (error instanceof ClientCrashed) {
-        this.session = OfflineSession.import(this.saved, { wallMicros: this.wallMicros })
+        this.session = OfflineSession.import(this.saved, this.options)
         return undefined
       }
-      if (!(error instanceof RingKvError) || error.code === 'INTERNAL') throw error
+      if (!(error instanceof RingKvError) || ['INTERNAL', 'RECEIPT_EXPIRED'].includes(error.code))
+        throw error
       return error
     }
   }

@@ -118,7 +118,7 @@ export class Documents implements Workload {
     const wallMicros = (): number => this.world.cluster.time.nowMs * 1000
     let session!: OfflineSession
     const read = await worker.ask(`fetch ${key}`, 2_000, () => {
-      session = worker.client.offlineSession({ wallMicros })
+      session = worker.client.offlineSession({ wallMicros, random: worker.random })
       return session.fetch(worker.client, [key], { timeoutMs: 2_000 })
     })
     if (read.type !== 'ok') return undefined

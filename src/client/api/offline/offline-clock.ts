@@ -1,68 +1,50 @@
 /**
- * Timestamps for offline edits: the last known cluster time, extrapolated with the device's wall
- * clock. A device whose clock is wrong by years still produces good timestamps, as long as the
- * clock runs evenly. Timestamps strictly increase, also across export and import.
+ * The time of an offline session: the last known cluster time, extrapolated with the device's wall
+ * clock. A device whose clock is wrong by years still has good times, as long as the clock runs
+ * evenly. They order edits under `lww` and tell when values expire, but do not identify edits.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 
 export interface OfflineClockState {
   /** The last known cluster time, in microseconds; 0 = none. */
   readonly reading: number
-  /** The device's wall clock at that moment, microseconds. */
+  /** The device's wall clock at that moment, in microseconds. */
   readonly wall: number
-  /** The last timestamp that was issued. */
+  /** The date of the last edit. */
   readonly last: number
 }
 
 export class OfflineClock {
-  private reading: number
-  private wall: number
-  private last: number
+  state: OfflineClockState
   private readonly wallMicros: () => number
 
   constructor(
     wallMicros: () => number,
     state: OfflineClockState = { reading: 0, wall: 0, last: 0 },
   ) {
-    this.wallMicros = () => Math.max(0, Math.floor(wallMicros()))
-    this.reading = state.reading
-    this.wall = state.wall
-    this.last = state.last
+    this.wallMicros = () => inRange(Math.max(0, Math.floor(wallMicros())))
+    this.state = state
   }
 
-  get state(): OfflineClockState {
-    const { reading, wall, last } = this
-    return { reading, wall, last }
-  }
-
-  /** Records a reading of cluster time. */
+  /** Records a reading of cluster time. Dates that a fast clock has issued no longer count. */
   synchronize(reading: number): void {
-    this.reading = reading
-    this.wall = this.wallMicros()
-  }
-
-  /**
-   * Allows timestamps above `reading` to be issued again, because their edits get new timestamps.
-   */
-  setBack(reading: number): void {
-    this.last = Math.min(this.last, reading)
+    this.state = { reading, wall: this.wallMicros(), last: Math.min(this.state.last, reading) }
   }
 
   now(): number {
-    const wall = this.wallMicros()
-    return this.reading === 0 ? wall : this.reading + Math.max(0, wall - this.wall)
+    const { reading, wall } = this.state
+    return reading === 0 ? this.wallMicros() : reading + Math.max(0, this.wallMicros() - wall)
   }
 
-  /** Issues a timestamp for an edit: above `minTimestamp` and above every earlier one. */
-  nextTimestamp(minTimestamp: number): number {
-    const nextTimestamp = Math.max(this.now(), this.last + 1, minTimestamp + 1)
-    if (!Number.isSafeInteger(nextTimestamp)) {
-      throw new RingKvError(
-        'CLOCK_AHEAD',
-        `the device's clock is out of range (${nextTimestamp}): correct it`,
-      )
-    }
-    this.last = nextTimestamp
-    return nextTimestamp
+  /** The date for an edit: after `seen`, and after every earlier edit. */
+  nextDate(seen: number): number {
+    const last = inRange(Math.max(this.now(), this.state.last + 1, seen + 1))
+    this.state = { ...this.state, last }
+    return last
   }
+}
+
+function inRange(micros: number): number {
+  if (Number.isSafeInteger(micros)) return micros
+  throw invalid(`the device's clock is out of range (${micros}): correct it`)
 }

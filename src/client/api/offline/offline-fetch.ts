@@ -1,123 +1,101 @@
-/**
- * Reads the newest versions of many keys from one snapshot, including the contexts of deleted keys.
- */
-import { hasFeature, type Feature } from '../../../base/features.ts'
+/** The reads of an offline session: versions, including those of deleted keys, and receipts. */
 import { keyBytes } from '../../../base/ids.ts'
 import { slicesOf } from '../../../base/iterators.ts'
 import { addTo } from '../../../base/maps.ts'
+import type { WireRequest, WireResponse } from '../../dispatch/session.ts'
+import { decodeWritten, type WireRow } from '../../wire/entries.ts'
+import { decodeValue, typedValue } from '../../wire/values.ts'
+import type { ClientCore } from '../client-core.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
 import { inParts, KEYS_PER_REQUEST } from '../writes/batch.ts'
-import type { ClientCore } from '../client-core.ts'
-import type { WireRow } from '../../wire/entries.ts'
-import type { CallOptions } from '../options/options.ts'
-import { decodeValue, typedValue } from '../../wire/values.ts'
-import type { OfflineVersion } from './offline-key.ts'
+import { idOf, type Base, type KeyState, type Receipt, type Receipts } from './offline-log.ts'
 
-export interface FetchedVersion extends KeyName {
-  readonly read: OfflineVersion
-  readonly author: string
+/** The connection and the limits of one call, which all its requests share. */
+export interface Call {
+  readonly core: ClientCore
+  /** That of the session. */
+  readonly actor: string
+  readonly deadlineMs: number
+  readonly signal: AbortSignal | undefined
 }
 
-/** Returns one version per target, in no particular order. */
+/** Sends a read, to the leader of `target` if there is one. */
+export function read<Result>(
+  { core, deadlineMs, signal }: Call,
+  request: WireRequest,
+  target: KeyName | undefined,
+  decode: (response: WireResponse) => Result,
+): Promise<Result> {
+  const route = target && { keyspace: target.keyspace, key: target.key }
+  return core.invoke({ kind: 'read', request, ...route }, deadlineMs, signal, decode)
+}
+
+/** The timestamp of a new snapshot. */
+export function beginSnapshot(call: Call): Promise<number> {
+  const begin = { floor: call.core.dispatcher.newestTimestamp }
+  return read(call, { begin }, undefined, (response) => response.begin?.timestamp ?? 0)
+}
+
+/** The version of each key at the timestamp `at`, by `idOf`. */
 export async function readVersions(
-  core: ClientCore,
-  targets: readonly KeyName[],
-  options: CallOptions,
-): Promise<FetchedVersion[]> {
-  const deadlineMs = core.deadline(options)
-  const begin = { floor: core.dispatcher.newestTimestamp }
-  const at = await core.invoke(
-    { kind: 'read', request: { begin } },
-    deadlineMs,
-    options.signal,
-    (response) => response.begin?.timestamp ?? 0,
-  )
-  return readAt(core, targets, at, deadlineMs, options.signal)
-}
-
-export async function readVersionAt(
-  core: ClientCore,
-  target: KeyName,
+  call: Call,
+  names: readonly KeyName[],
   at: number,
-  options: CallOptions,
-): Promise<OfflineVersion> {
-  return (await readVersionsAt(core, [target], at, options))[0]!.read
-}
-
-export function readVersionsAt(
-  core: ClientCore,
-  targets: readonly KeyName[],
-  at: number,
-  options: CallOptions,
-): Promise<FetchedVersion[]> {
-  return readAt(core, targets, at, core.deadline(options), options.signal)
-}
-
-/** Asks a node for the cluster version. */
-export async function clusterHas(
-  core: ClientCore,
-  feature: Feature,
-  options: CallOptions,
-): Promise<boolean> {
-  const number = await core.invoke(
-    { kind: 'read', request: { begin: {} } },
-    core.deadline(options),
-    options.signal,
-    ({ begin }) => begin?.clusterVersion ?? 0,
-  )
-  return hasFeature({ clusterVersion: { number } }, feature)
-}
-
-async function readAt(
-  core: ClientCore,
-  targets: readonly KeyName[],
-  at: number,
-  deadlineMs: number,
-  signal: AbortSignal | undefined,
-): Promise<FetchedVersion[]> {
-  const byKeyspace = new Map<string, KeyName[]>()
-  for (const target of targets) {
-    addTo(byKeyspace, target.keyspace, target)
-  }
-  const found: FetchedVersion[] = []
-  const read = (keyspace: string, group: readonly KeyName[]): Promise<void> =>
-    core.invoke(
-      {
-        kind: 'read',
-        request: {
-          batchGet: {
-            keyspace,
-            keys: group.map(({ key }) => keyBytes(key)),
-            at,
-            contextIfMissing: true,
-          },
-        },
-        keyspace,
-        key: group[0]!.key,
-      },
-      deadlineMs,
-      signal,
-      ({ batchGet }) => {
-        group.forEach(({ key }, index) => {
-          const row = batchGet?.rows?.[index] ?? {}
-          found.push({ keyspace, key, read: versionOf(row), author: row.author ?? '' })
-        })
-      },
-    )
-  const reads = [...byKeyspace].flatMap(([keyspace, group]) =>
-    slicesOf(group, KEYS_PER_REQUEST).map((chunk) =>
-      inParts(chunk, (part) => read(keyspace, part)),
-    ),
-  )
-  await Promise.all(reads)
+): Promise<Map<string, Base>> {
+  const found = new Map<string, Base>()
+  await inRequests(names, (part) => {
+    const keys = part.map(({ key }) => keyBytes(key))
+    const request = { batchGet: { keyspace: part[0]!.keyspace, keys, at, contextIfMissing: true } }
+    return read(call, request, part[0], ({ batchGet }) => {
+      part.forEach((name, index) => found.set(idOf(name), baseOf(batchGet?.rows?.[index] ?? {})))
+    })
+  })
   return found
 }
 
-function versionOf(row: WireRow): OfflineVersion {
-  return {
-    timestamp: row.timestamp ?? 0,
-    value: typedValue(decodeValue(row.value)),
-    context: new Uint8Array(row.context ?? []),
-    expiry: row.expiry ?? 0,
-  }
+/**
+ * The receipts for the logs of these keys at the timestamp `at`, or the newest for 0; by `idOf`.
+ */
+export async function readReceipts(
+  call: Call,
+  states: readonly KeyState[],
+  at: number,
+): Promise<Map<string, Receipts>> {
+  const found = new Map(states.map((state) => [idOf(state), new Map<string, Receipt>()]))
+  const wanted = states.flatMap(({ keyspace, key, log }) =>
+    [...new Set(log.map(({ writer }) => writer))].map((writer) => ({ keyspace, key, writer })),
+  )
+  await inRequests(wanted, (part) => {
+    const ids = part.map((id) => ({ key: keyBytes(id.key), writer: Buffer.from(id.writer, 'hex') }))
+    const request = { receipts: { keyspace: part[0]!.keyspace, ids, at } }
+    return read(call, request, part[0], ({ receipts }) => {
+      part.forEach((id, index) => {
+        const { sequence, ...written } = receipts?.receipts?.[index] ?? {}
+        if (!sequence) return
+        const { timestamp, outcome } = decodeWritten(written)
+        found.get(idOf(id))!.set(id.writer, { sequence, timestamp, outcome })
+      })
+    })
+  })
+  return found
+}
+
+/** Calls `send` for parts of `items`, each of which is in one keyspace and fits in a response. */
+async function inRequests<Item extends KeyName>(
+  items: readonly Item[],
+  send: (part: readonly Item[]) => Promise<void>,
+): Promise<void> {
+  const byKeyspace = new Map<string, Item[]>()
+  for (const item of items) addTo(byKeyspace, item.keyspace, item)
+  const parts = [...byKeyspace.values()].flatMap((group) => slicesOf(group, KEYS_PER_REQUEST))
+  await Promise.all(parts.map((part) => inParts(part, send)))
+}
+
+function baseOf(row: WireRow): Base {
+  const value = typedValue(decodeValue(row.value))
+  const timestamp = row.timestamp ?? 0
+  const context = new Uint8Array(row.context ?? [])
+  // The row of an expired value still has its expiry.
+  const expiry = value === undefined ? 0 : (row.expiry ?? 0)
+  return { value, expiry, timestamp, context, ownAt: 0, createdBy: timestamp }
 }

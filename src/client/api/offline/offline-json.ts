@@ -1,28 +1,32 @@
 /**
- * Serializes an offline session as JSON, for a file or browser storage: the versions read, the
- * uncommitted edits, and the clock. Values keep their types: `{"int": "5"}`, `{"string": "a"}`,
+ * Serializes an offline session as JSON, for a file or browser storage: the base and the log
+ * of each key, and the clock. Values keep their types: `{"int": "5"}`, `{"string": "a"}`,
  * `{"bytes": "<base64>"}`, `{"list": […]}`, `{"json": "<text>"}`. Imports are validated, so that
  * a corrupt file cannot produce edits that were never made.
  */
 import * as z from 'zod'
 import { unreachable } from '../../../base/assert.ts'
+import { MalformedBytes } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
+import { keyBytes, keyOfBytes, keyText } from '../../../base/ids.ts'
 import { messageOf } from '../../../base/message-of.ts'
+import { quoted } from '../../../base/printable.ts'
 import { actorProblem } from '../../../versions/actor.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { formatPatch, parsePatch } from '../../../versions/json/patch-steps.ts'
 import { fromUtf8 } from '../../../versions/json/text.ts'
+import { DEFAULT_KEYSPACE_NAME, keyspaceName, shownKeyspace } from '../../wire/keys.ts'
 import { encodeRules } from '../options/document-options.ts'
 import type { MergeRules } from '../options/options.ts'
 import type { Scalar, Value } from '../../../versions/value.ts'
 import { isWellFormedValue } from '../../../versions/value-codec.ts'
 import { POLICIES } from '../../../versions/version.ts'
 import type { OfflineClockState } from './offline-clock.ts'
-import type { OfflineKeyState } from './offline-key.ts'
+import { idOf, replay, type Contents, type KeyState, type LoggedEdit } from './offline-log.ts'
+import { fromOlderKey } from './offline-older-exports.ts'
 import { LIST_EDITS } from '../../../versions/edit.ts'
 
-const FORMAT = 1
+const FORMAT = 2
 
 export interface OfflineState {
   readonly actor: string
@@ -31,7 +35,7 @@ export interface OfflineState {
   /** The cluster that the versions were read from; undefined = not known. */
   readonly clusterId?: string | undefined
   readonly clock: OfflineClockState
-  readonly keys: readonly OfflineKeyState[]
+  readonly keys: readonly KeyState[]
 }
 
 /** Built at first use, because few programs need it. */
@@ -61,62 +65,83 @@ function makeSchema() {
   }
   const value = z.union([scalar, ...Object.values(others)])
   const absentOr = value.nullable().transform((found) => found ?? undefined)
-  const dates = { date: count, firstDate: count.optional() }
-  const operation = z.discriminatedUnion('op', [
-    z.strictObject({ op: z.literal('put'), value, expiry: count, ...dates }),
-    z.strictObject({ op: z.literal('delete'), ...dates }),
-    z.strictObject({
-      op: z.literal('expire'),
-      expiry: count,
-      isFinal: z.literal(true).optional(),
-      ...dates,
-    }),
-    z.strictObject({
-      op: z.literal('increment'),
-      by: int.refine((by) => isWellFormedValue({ type: 'int', value: by })),
-      ...dates,
-    }),
-    z.strictObject({ op: z.enum(LIST_EDITS), elements: z.array(scalar), ...dates }),
-    z.strictObject({
-      op: z.literal('patch'),
-      steps: parsedBy((text) => parsePatch(text)),
-      ...dates,
-    }),
-    z.strictObject({ op: z.literal('mergePatch'), patch: document, ...dates }),
-  ])
-  const rising = z
-    .array(count)
-    .refine(
-      (dots) => dots.every((dot, at) => at === 0 || dot > dots[at - 1]!),
-      'dots must be increasing',
-    )
-  const undo = z.strictObject({ date: count, start: count, end: count, text: z.string() })
-  const edit = z.strictObject({
-    operations: z.array(operation).min(1),
-    onConflict: z
-      .enum(POLICIES as [string, ...string[]])
-      .nullable()
-      .transform((policy) => POLICIES.find((known) => known === policy)),
-    merge: z.custom<MergeRules>(areRules, 'invalid merge rules').optional(),
-    trail: z.strictObject({ since: count, steps: z.array(undo) }).optional(),
-  })
-  const key = z.strictObject({
-    keyspace: z.string(),
-    key: base64.transform(keyOfBytes),
-    read: z.strictObject({ timestamp: count, value: absentOr, context: base64, expiry: count }),
-    value: absentOr,
-    expiry: count,
-    edit: edit.nullable().transform((found) => found ?? undefined),
-    sent: rising,
-  })
-  return z.strictObject({
-    format: z.literal(FORMAT),
+  const relative = <Shape extends z.ZodRawShape>(shape: Shape) =>
+    [
+      z.strictObject({ op: z.literal('delete'), ...shape }),
+      z.strictObject({
+        op: z.literal('increment'),
+        by: int.refine((by) => isWellFormedValue({ type: 'int', value: by })),
+        ...shape,
+      }),
+      z.strictObject({ op: z.enum(LIST_EDITS), elements: z.array(scalar), ...shape }),
+      z.strictObject({
+        op: z.literal('patch'),
+        steps: parsedBy((text) => parsePatch(text)),
+        ...shape,
+      }),
+      z.strictObject({ op: z.literal('mergePatch'), patch: document, ...shape }),
+    ] as const
+  const flag = z.literal(true).optional()
+  const digest = z.hex().length(16).optional()
+  const onConflict = z
+    .enum(POLICIES as [string, ...string[]])
+    .nullish()
+    .transform((policy) => POLICIES.find((known) => known === policy))
+  const merge = z.custom<MergeRules>(areRules, 'invalid merge rules').optional()
+  const name = { keyspace: z.string(), key: base64.transform(keyOfBytes) }
+  const version = { timestamp: count, value: absentOr, context: base64, expiry: count }
+  const session = {
     actor: z.string().refine((actor) => actorProblem(actor) === undefined, 'invalid actor'),
     keyspace: z.string(),
     clusterId: z.string().min(1).optional(),
     clock: z.strictObject({ reading: count, wall: count, last: count }),
-    keys: z.array(key),
+  }
+
+  const logged = {
+    writer: z.string().regex(/^[0-9a-f]{32}$/),
+    sequence: count.min(1),
+    date: count.min(1),
+    since: count,
+    followsExpiry: flag,
+    digest,
+    older: z.strictObject({ firstDate: count, isInBase: flag }).optional(),
+  }
+  const delta = z.array(z.union([z.base64(), z.tuple([count, count]).readonly()])).readonly()
+  const put = z
+    .strictObject({
+      op: z.literal('put'),
+      value: value.optional(),
+      delta: delta.optional(),
+      expiry: count.optional(),
+      ...logged,
+    })
+    .refine((one) => [one.value, one.delta, one.digest].filter(Boolean).length === 1)
+  const key = z.strictObject({
+    ...name,
+    base: z.strictObject({ ...version, digest, ownAt: count, createdBy: count }),
+    log: z.array(z.discriminatedUnion('op', [put, ...relative(logged)])),
+    options: z.strictObject({ onConflict, merge, lacksKeyspace: flag }),
   })
+
+  const dates = { date: count.min(1), firstDate: count.optional() }
+  const olderOperation = z.discriminatedUnion('op', [
+    z.strictObject({ op: z.literal('put'), value, expiry: count, ...dates }),
+    z.strictObject({ op: z.literal('expire'), expiry: count, isFinal: flag, ...dates }),
+    ...relative(dates),
+  ])
+  const olderEdit = z.object({ operations: z.array(olderOperation).min(1), onConflict, merge })
+  const olderKey = z.strictObject({
+    ...name,
+    read: z.strictObject(version),
+    value: absentOr,
+    expiry: count,
+    edit: olderEdit.nullable().transform((found) => found ?? undefined),
+    sent: z.array(count),
+  })
+  return z.discriminatedUnion('format', [
+    z.strictObject({ format: z.literal(FORMAT), ...session, keys: z.array(key) }),
+    z.strictObject({ format: z.literal(1), ...session, keys: z.array(olderKey) }),
+  ])
 }
 
 /** A string that `parse` accepts. */
@@ -143,11 +168,14 @@ function areRules(rules: unknown): boolean {
 let schema: ReturnType<typeof makeSchema> | undefined
 
 export function toJson({ keys, ...rest }: OfflineState): string {
-  return JSON.stringify({ format: FORMAT, ...rest, keys: keys.map(keyJson) }, undefined, 1)
+  return JSON.stringify({ format: FORMAT, ...rest, keys: keys.map(keyJson) })
 }
 
-/** Throws `INVALID_ARGUMENT` for text that `toJson` did not produce. */
-export function fromJson(text: string): OfflineState {
+/**
+ * Throws `INVALID_ARGUMENT` for text that is not an export.
+ * @param named the keyspace for an export that has none
+ */
+export function fromJson(text: string, named?: string): OfflineState {
   let json: unknown
   try {
     json = JSON.parse(text)
@@ -155,58 +183,102 @@ export function fromJson(text: string): OfflineState {
     throw damaged('it is not JSON')
   }
   schema ??= makeSchema()
-  const parsed = schema.safeParse(json)
-  if (!parsed.success) throw damaged(z.prettifyError(parsed.error))
-  const { actor, keyspace, clusterId, clock, keys } = parsed.data
-  return { actor, keyspace, clusterId, clock, keys }
+  const { data, error } = schema.safeParse(json)
+  if (data === undefined) throw damaged(z.prettifyError(error))
+  const { actor, clusterId, clock } = data
+  // Releases before 0.15.0 wrote "default" for a session without a keyspace.
+  const isOlderDefault = data.format === 1 && data.keyspace === DEFAULT_KEYSPACE_NAME
+  const own = isOlderDefault && named !== undefined ? '' : data.keyspace
+  const keyspace = named === undefined ? own : canonicalKeyspace(named)
+  if (own !== '' && own !== keyspace)
+    throw invalid(
+      `the export is of a session in the keyspace ${quoted(own)}, not ${quoted(keyspace)}`,
+    )
+  const given =
+    data.format === FORMAT
+      ? data.keys
+      : data.keys.map((older) => {
+          const state = fromOlderKey(actor, older)
+          if (state === undefined) throw damaged(`the edits of "${keyText(older.key)}" do not fit`)
+          const lacksKeyspace = own === '' && older.edit && keyspaceName(older.keyspace) === ''
+          return {
+            ...state,
+            options: { ...state.options, ...(lacksKeyspace && { lacksKeyspace }) },
+          }
+        })
+  const keys = new Map<string, KeyState>()
+  for (const each of given) {
+    const moves = each.options.lacksKeyspace === true && keyspace !== ''
+    const state = {
+      ...each,
+      keyspace: moves ? keyspace : canonicalKeyspace(each.keyspace),
+      options: moves ? { ...each.options, lacksKeyspace: undefined } : each.options,
+      local: localOf(each),
+      inDoubt: each.log.length,
+    }
+    // One key can appear under two names of its keyspace.
+    if (!keys.get(idOf(state))?.log.length) keys.set(idOf(state), state)
+    else if (state.log.length > 0)
+      throw invalid(`this session holds two edits of "${keyText(state.key)}" in one keyspace`)
+  }
+  return { actor, keyspace, clusterId, clock, keys: [...keys.values()] }
+}
+
+/** The canonical name of a keyspace in a session and its exports. */
+export function canonicalKeyspace(keyspace: string): string {
+  return shownKeyspace(keyspaceName(keyspace))
+}
+
+function localOf({ key, base, log }: Pick<KeyState, 'key' | 'base' | 'log'>): Contents {
+  try {
+    const local = replay(key, base, log)
+    if (local.digest === undefined) return local
+  } catch (error) {
+    if (!(error instanceof RingKvError || error instanceof MalformedBytes)) throw error
+  }
+  throw damaged(`the edits of "${keyText(key)}" do not fit`)
 }
 
 function damaged(why: string): RingKvError {
   return invalid(`not a valid offline session export: ${why}`)
 }
 
-function keyJson(state: OfflineKeyState): object {
-  const { keyspace, key: name, read, edit: pending, sent } = state
+/** Only what the schema can import may be exported. */
+type Exported = Extract<z.input<ReturnType<typeof makeSchema>>, { format: typeof FORMAT }>
+type KeyJson = Exported['keys'][number]
+
+/** Members have a fixed order, so that an import exports the same text. */
+function keyJson({ keyspace, key, base, log, options }: KeyState): KeyJson {
+  const { timestamp, expiry, digest, ownAt, createdBy } = base
+  const [value, context] = [valueJson(base.value), base64Of(base.context)]
+  const { onConflict, merge, lacksKeyspace } = options
   return {
     keyspace,
-    key: base64Of(keyBytes(name)),
-    read: { ...read, value: valueJson(read.value), context: base64Of(read.context) },
-    value: valueJson(state.value),
-    expiry: state.expiry,
-    edit:
-      pending === undefined
-        ? null
-        : {
-            operations: pending.operations.map(operationJson),
-            onConflict: pending.onConflict ?? null,
-            merge: pending.merge,
-            trail: pending.trail,
-          },
-    sent,
+    key: base64Of(keyBytes(key)),
+    base: { timestamp, context, value, digest, expiry, ownAt, createdBy },
+    log: log.map(editJson),
+    options: { onConflict, merge, lacksKeyspace },
   }
 }
 
-/** Only an operation that the schema can import may be exported. */
-type OperationJson = NonNullable<ExportedKey['edit']>['operations'][number]
-type ExportedKey = z.input<ReturnType<typeof makeSchema>>['keys'][number]
-
-function operationJson(
-  each: NonNullable<OfflineKeyState['edit']>['operations'][number],
-): OperationJson {
-  switch (each.op) {
-    case 'put':
-      return { ...each, value: valueJson(each.value) }
-    case 'increment':
-      return { ...each, by: each.by.toString() }
-    case 'patch':
-      return { ...each, steps: formatPatch(each.steps) }
-    case 'mergePatch':
-      return { ...each, patch: fromUtf8(each.patch.value) }
+function editJson(edit: LoggedEdit): KeyJson['log'][number] {
+  const { writer, sequence, date, since, followsExpiry, digest, older } = edit
+  const id = { writer, sequence, date, since, followsExpiry, digest, older }
+  switch (edit.op) {
+    case 'put': {
+      const { op, value, delta, expiry } = edit
+      return { op, value: value && valueJson(value), delta, expiry, ...id }
+    }
     case 'delete':
-    case 'expire':
-      return each
+      return { op: edit.op, ...id }
+    case 'increment':
+      return { op: edit.op, by: edit.by.toString(), ...id }
+    case 'patch':
+      return { op: edit.op, steps: formatPatch(edit.steps), ...id }
+    case 'mergePatch':
+      return { op: edit.op, patch: fromUtf8(edit.patch.value), ...id }
     default:
-      return { ...each, elements: each.elements.map(scalarJson) }
+      return { op: edit.op, elements: edit.elements.map(scalarJson), ...id }
   }
 }
 

@@ -4,6 +4,7 @@
  * left out, and the store then reports a conflict for it.
  */
 import { hasCode } from '../../../base/errors.ts'
+import { slicesOf } from '../../../base/iterators.ts'
 import { NEWEST_RULES } from '../../../versions/evaluation-rules.ts'
 import {
   EDIT_TIMES_BYTES_MAX,
@@ -19,21 +20,12 @@ import {
 import { LastChanges } from '../../../versions/json/last-changes.ts'
 import { parseRules } from '../../../versions/json/rules.ts'
 import { mergeValues } from '../../../versions/merge.ts'
+import type { Value } from '../../../versions/value.ts'
 import { EMPTY_CLOCK, greatestCounter } from '../../../versions/vector-clock.ts'
-import type { ClientCore } from '../client-core.ts'
-import type { CallOptions, MergeRules } from '../options/options.ts'
-import { clusterHas, readVersions } from './offline-fetch.ts'
+import type { MergeRules } from '../options/options.ts'
+import { beginSnapshot, readVersions, type Call } from './offline-fetch.ts'
 import { HistoryReader, type PastVersion } from './offline-history.ts'
-import {
-  baseOf,
-  clockOf,
-  dotOf,
-  idOf,
-  trailOf,
-  type OfflineKeyState,
-  type OfflineVersion,
-} from './offline-key.ts'
-import { earlierDocuments, textOf } from './offline-trail.ts'
+import { after, clockOf, idOf, type Base, type Contents, type KeyState } from './offline-log.ts'
 
 /** The search of one key's history ends after this many versions, or bytes of documents. */
 const VERSIONS_MAX = 10_000
@@ -43,7 +35,7 @@ const KEYS_AT_ONCE = 16
 
 /** A pending edit of a document, with the rules that it is committed with. */
 export interface RuledEdit {
-  readonly state: OfflineKeyState
+  readonly state: KeyState
   readonly rules: MergeRules
   /** The rules of its collection, which the gateway adds. */
   readonly stored: MergeRules
@@ -53,8 +45,6 @@ export interface FoundOrder {
   /** The timestamp of the stored version that was examined. */
   readonly timestamp: number
   readonly fields: readonly OrderedField[]
-  /** The rules to send. */
-  readonly rules: MergeRules
 }
 
 /** A field that has the rule `lww`, and different values on the two sides. */
@@ -65,30 +55,28 @@ interface Contested {
   readonly unchanged: Side | undefined
 }
 
-/**
- * Returns the order for each edit that has the rule `lww`, by the `idOf` its key.
- * @param remaining returns the options for a request, with the time that is left
- */
+/** Returns the order for each edit that has the rule `lww`, by the `idOf` its key. */
 export async function findOrders(
-  core: ClientCore,
+  call: Call,
   edits: readonly RuledEdit[],
-  remaining: () => CallOptions,
 ): Promise<Map<string, FoundOrder>> {
   const ruled = edits.filter(({ rules, stored }) =>
     Object.values({ ...stored, ...rules }).includes('lww'),
   )
-  const byId = new Map(ruled.map((edit) => [idOf(edit.state), edit]))
   const orders = new Map<string, FoundOrder>()
   if (ruled.length === 0) return orders
   const targets = ruled.map(({ state }) => state)
-  const heads = await readVersions(core, targets, remaining()).catch((error: unknown) => {
+  const at = await beginSnapshot(call)
+  const heads = await readVersions(call, targets, at).catch((error: unknown) => {
     // A user who may only write can still commit an edit that needs no order.
-    if (hasCode(error, 'PERMISSION_DENIED')) return []
+    if (hasCode(error, 'PERMISSION_DENIED')) return undefined
     throw error
   })
-  for (let from = 0; from < heads.length; from += KEYS_AT_ONCE) {
-    const searches = heads.slice(from, from + KEYS_AT_ONCE).map(async (head) => {
-      orders.set(idOf(head), await findOrder(core, byId.get(idOf(head))!, head.read, remaining))
+  if (heads === undefined) return orders
+  for (const some of slicesOf(ruled, KEYS_AT_ONCE)) {
+    const searches = some.map(async (edit) => {
+      const id = idOf(edit.state)
+      orders.set(id, await findOrder(call, edit, heads.get(id)!, at))
     })
     await Promise.all(searches)
   }
@@ -96,26 +84,20 @@ export async function findOrders(
 }
 
 async function findOrder(
-  core: ClientCore,
+  call: Call,
   edit: RuledEdit,
-  head: OfflineVersion,
-  remaining: () => CallOptions,
+  head: Base,
+  now: number,
 ): Promise<FoundOrder> {
-  const { state, rules } = edit
+  const { state } = edit
   const { timestamp } = head
-  const contested = timestamp === state.read.timestamp ? [] : contestedFields(edit, head)
-  const mine = myChanges(state, contested)
-  if (mine.size === 0) return { timestamp, fields: [], rules }
-  const theirs = await theirChanges(new HistoryReader(core, state, remaining()), state, head, mine)
+  const contested = timestamp === state.base.timestamp ? [] : contestedFields(edit, head)
+  const mine = myChanges(state, contested, now)
+  if (mine.size === 0) return { timestamp, fields: [] }
+  const theirs = await theirChanges(new HistoryReader(call, state), state, head, mine)
   const laterSideOf = (field: Contested): Side | undefined => {
     const [their, my] = [theirs.get(field), mine.get(field)]
     return their && my && laterOf(their, my)
-  }
-  if (!(await clusterHas(core, 'fieldMerges', remaining()))) {
-    // Such a cluster goes by the dots. Where they are wrong, `atomic` makes it report a conflict.
-    const byDots = dotOf(state.edit!) > greatestCounter(clockOf(head)) ? 'mine' : 'theirs'
-    const isRight = contested.every((field) => field.unchanged ?? laterSideOf(field) === byDots)
-    return { timestamp, fields: [], rules: isRight ? rules : withoutLww(rules) }
   }
   let bytes = 0
   const fields = contested.flatMap((field) => {
@@ -125,13 +107,13 @@ async function findOrder(
     const ordered = orderedField(field.location, field.theirs, later)
     return ordered && (bytes += fieldsBytes([ordered])) <= EDIT_TIMES_BYTES_MAX ? [ordered] : []
   })
-  return { timestamp, fields, rules }
+  return { timestamp, fields }
 }
 
 /** Runs the merge that the store will run, and notes the fields that it asks about. */
-function contestedFields({ state, rules, stored }: RuledEdit, head: OfflineVersion): Contested[] {
+function contestedFields({ state, rules, stored }: RuledEdit, head: Base): Contested[] {
   const fields: Contested[] = []
-  mergeValues(baseOf(state).value, head.value, state.value, {
+  mergeValues(state.base.value, head.value, state.local.value, {
     text: false,
     mineIsHigher: true,
     evaluation: NEWEST_RULES,
@@ -149,26 +131,37 @@ function contestedFields({ state, rules, stored }: RuledEdit, head: OfflineVersi
   return fields
 }
 
-function myChanges(state: OfflineKeyState, fields: readonly Contested[]): Map<Contested, TimeSpan> {
-  if (fields.length === 0) return new Map()
-  const trail = trailOf(state.edit!)
-  const changes = new LastChanges(fields, textOf(state.value))
-  let date = dotOf(state.edit!)
-  for (const earlier of earlierDocuments(trail, textOf(state.value))) {
-    if (changes.unchanged.size === 0) break
-    changes.before({ from: date, to: date }, earlier.text)
-    // The last dates may have been moved back, because the device's clock was ahead.
-    date = Math.min(date, earlier.date)
+/** When the log last changed each field. `now` is the cluster's time, which no edit is after. */
+function myChanges(
+  { key, base, log }: KeyState,
+  fields: readonly Contested[],
+  now: number,
+): Map<Contested, TimeSpan> {
+  const spans = new Map<Contested, TimeSpan>()
+  if (fields.length === 0) return spans
+  let contents: Contents = base
+  let text = textOf(base.value)
+  /** The first of the edits since the last value that is known. */
+  let from = Infinity
+  for (const edit of log) {
+    const to = Math.min(edit.date, now)
+    from = Math.min(from, to)
+    contents = after(key, contents, edit)
+    if (contents.digest !== undefined) continue
+    const changes = new LastChanges(fields, textOf(contents.value))
+    changes.before({ from, to }, text)
+    for (const [field, span] of changes.spans) spans.set(field, span)
+    text = textOf(contents.value)
+    from = Infinity
   }
-  changes.before({ from: Math.min(trail.since, date), to: date }, textOf(baseOf(state).value))
-  return changes.spans
+  return spans
 }
 
 /** Reads only as much history as it takes to compare the changes with `mine`. */
 async function theirChanges(
   history: HistoryReader,
-  { read: base }: OfflineKeyState,
-  head: OfflineVersion,
+  { base }: KeyState,
+  head: Base,
   mine: ReadonlyMap<Contested, TimeSpan>,
 ): Promise<Map<Contested, TimeSpan>> {
   const changes = new LastChanges([...mine.keys()], textOf(head.value))
@@ -196,7 +189,7 @@ async function theirChanges(
   return changes.spans
 }
 
-function withoutLww(rules: MergeRules): MergeRules {
-  const entries = Object.entries(rules)
-  return Object.fromEntries(entries.map(([path, rule]) => [path, rule === 'lww' ? 'atomic' : rule]))
+/** The canonical text of a document; empty for any other value. */
+function textOf(value: Value | undefined): string {
+  return value?.type === 'json' ? value.value : ''
 }

@@ -1,33 +1,57 @@
-/** Looks up the merge rules that the gateway will attach to the edits of an offline session. */
+/** Looks up the merge rules and the policy that the cluster will apply to offline edits. */
 import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
-import type { ClientCore } from '../client-core.ts'
+import type { Policy } from '../../../versions/version.ts'
 import { decodeRules } from '../options/document-options.ts'
-import type { CallOptions, MergeRules } from '../options/options.ts'
+import { decodePolicy, type MergeRules } from '../options/options.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
+import { read, type Call } from './offline-fetch.ts'
+import { idOf, type KeyState } from './offline-log.ts'
 
-/** The stored rules of each key; none outside a collection, and none from an older node. */
-export function readStoredRules(
-  core: ClientCore,
-  keys: readonly KeyName[],
-  options: CallOptions,
-): Promise<MergeRules[]> {
+/** The stored rules of each key; none outside a collection. */
+export function readStoredRules(call: Call, keys: readonly KeyName[]): Promise<MergeRules[]> {
   if (keys.length === 0) return Promise.resolve([])
   const rulesOf = keys.map(({ keyspace, key }) => ({ keyspace, key: keyBytes(key) }))
-  return core.invoke(
-    { kind: 'read', request: { begin: { rulesOf } } },
-    core.deadline(options),
-    options.signal,
-    ({ begin }) => {
-      const found = (begin?.rules ?? []).map(({ keyspace, prefix, merge }) => ({
-        keyspace: keyspace ?? '',
-        prefix: keyOfBytes(prefix ?? new Uint8Array()),
-        rules: decodeRules(merge),
-      }))
-      return keys.map(
-        ({ keyspace, key }) =>
-          found.find((each) => each.keyspace === keyspace && key.startsWith(each.prefix))?.rules ??
-          {},
-      )
-    },
-  )
+  return read(call, { begin: { rulesOf } }, undefined, ({ begin }) => {
+    const found = (begin?.rules ?? []).map(({ keyspace, prefix, merge }) => ({
+      keyspace: keyspace ?? '',
+      prefix: keyOfBytes(prefix ?? new Uint8Array()),
+      rules: decodeRules(merge),
+    }))
+    return keys.map(
+      ({ keyspace, key }) =>
+        found.find((each) => each.keyspace === keyspace && key.startsWith(each.prefix))?.rules ??
+        {},
+    )
+  })
+}
+
+/** How the commit of a key would merge it. */
+export interface RedoRules {
+  /** Whether strings merge line by line. */
+  readonly text: boolean
+  /** In the order of their precedence. */
+  readonly rules: readonly MergeRules[]
+}
+
+/** The rules for each key whose log has a put, by `idOf`. */
+export async function readRedoRules(
+  call: Call,
+  states: readonly KeyState[],
+): Promise<Map<string, RedoRules>> {
+  const withPuts = states.filter(({ log }) => log.some(({ op }) => op === 'put'))
+  const stored = await readStoredRules(call, withPuts)
+  const found = withPuts.map(async (state, at) => {
+    const { options, tried, local } = state
+    const given = options.onConflict ?? tried?.onConflict
+    const policy =
+      given ?? (local.value?.type === 'string' ? await readPolicy(call, state) : 'auto')
+    const rules = [options.merge ?? tried?.merge ?? {}, stored[at]!]
+    return [idOf(state), { text: policy === 'text', rules }] as const
+  })
+  return new Map(await Promise.all(found))
+}
+
+function readPolicy(call: Call, name: KeyName): Promise<Policy | undefined> {
+  const request = { history: { keyspace: name.keyspace, key: keyBytes(name.key), limit: 1 } }
+  return read(call, request, name, ({ history }) => decodePolicy(history?.policy))
 }

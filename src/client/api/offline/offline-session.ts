@@ -1,35 +1,37 @@
 /**
- * Offline editing on top of version vectors. A session caches the versions that it has read,
- * applies the program's edits locally, and later sends all edits in one atomic commit. Concurrent
+ * Offline editing. A session caches the versions that it has read, and logs the program's edits
+ * (offline-log.ts). It later sends them in one atomic commit (offline-commit.ts). Concurrent
  * changes by other clients are merged key by key, or the whole commit is rejected with an
- * explanation per key. The program then adopts the stored version or rebases its edits onto it, and
- * commits again.
+ * explanation per key. The program then takes the stored version or replays its edits on it
+ * (offline-redo.ts), and commits again.
  *
- * Between calls a session is plain data, which `export` and `OfflineSession.import` persist. Every
- * edit carries a timestamp of the session's actor, by which the store deduplicates it: a commit
- * whose response was lost can be repeated, even by a later run of the program.
- *
- * Two devices need two actors. One device may have several sessions, whose edits of the same key
- * conflict instead of merging. A session is bound to the first cluster that it is used with.
+ * Between calls a session is plain data, which `export` and `OfflineSession.import` persist. Each
+ * construction and import draws a random writer, and numbers its own edits. Any number of copies
+ * can therefore commit the same edit, and the store's receipts let it count once.
  */
+import { randomBytes } from 'node:crypto'
+import { types } from 'node:util'
 import { systemClock } from '../../../base/clock.ts'
-import { invalid, RingKvError } from '../../../base/errors.ts'
-import { keyString, keyText } from '../../../base/ids.ts'
+import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
+import { keyText } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
+import type { Random } from '../../../base/random.ts'
+import { WRITER_BYTES } from '../../../model/receipts.ts'
+import { coversPointer } from '../../../model/rule-order.ts'
 import { actorProblem } from '../../../versions/actor.ts'
+import { hasPassed } from '../../../versions/expiry.ts'
 import type { Value as TypedValue } from '../../../versions/value.ts'
+import { greatestCounter } from '../../../versions/vector-clock.ts'
 import type { Policy, WriteOutcome } from '../../../versions/version.ts'
 import type { ClientCore } from '../client-core.ts'
-import { isOutcomeUnknown } from '../../wire/errors.ts'
-import { keyspaceName, shownKeyspace, toKey, type KeyInput } from '../../wire/keys.ts'
+import { isOutcomeUnknown, RESOLVE_ADVICE } from '../../wire/errors.ts'
+import { toKey, type KeyInput } from '../../wire/keys.ts'
 import { documentEdit, encodeRules, type PatchOperation } from '../options/document-options.ts'
 import type { JsonData } from '../../wire/documents.ts'
 import { expectJson } from '../../wire/entries.ts'
 import { KnownKeys } from '../options/known-keys.ts'
-import { refuseTransaction } from '../options/transaction-option.ts'
 import { expiryAfter } from '../writes/operations.ts'
-import { encodePolicy, type CallOptions, type MergeRules } from '../options/options.ts'
-import type { OperationResult } from '../transactions/transact-once.ts'
+import { encodePolicy, flagOf, type CallOptions, type MergeRules } from '../options/options.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
 import {
   checkElements,
@@ -43,36 +45,26 @@ import {
   type Value,
 } from '../../wire/values.ts'
 import { OfflineClock } from './offline-clock.ts'
-import { sendEdits, type SentEdits } from './offline-commit.ts'
+import { OfflineCommit, type StoredEdits } from './offline-commit.ts'
+import { beginSnapshot, readVersions, type Call } from './offline-fetch.ts'
+import { canonicalKeyspace, toJson, type OfflineState } from './offline-json.ts'
 import {
-  findUnexpired,
-  operationsToRedo,
-  revocableExpiry,
-  valueAt,
-  withExpiry,
-  withoutExpiry,
-} from './offline-expiry.ts'
-import { readVersions } from './offline-fetch.ts'
-import { toJson, type OfflineState } from './offline-json.ts'
-import {
-  greatestDot,
-  edited,
-  exported,
-  freshKey,
-  isInDoubt,
+  appended,
+  clockOf,
   idOf,
-  imported,
-  withClampedDates,
-  rebased,
-  markSent,
-  afterCommit,
-  type OfflineKeyState,
-  type OfflineOperation,
-  type OfflineVersion,
-} from './offline-key.ts'
-import { onCommitted, readCommitted } from './offline-later-edits.ts'
-import { storedDot } from './offline-stored.ts'
-import { tieError } from './offline-ties.ts'
+  NO_BASE,
+  settled,
+  unedited,
+  valueAt,
+  withoutEarlyExpiries,
+  type Base,
+  type KeyState,
+  type Operation,
+  type Receipts,
+} from './offline-log.ts'
+import { redone } from './offline-redo.ts'
+import { readRedoRules } from './offline-rules.ts'
+import { offlineKey, readEvidence, receiptExpired, type OfflineKey } from './offline-settle.ts'
 import { OfflineTurns } from './offline-turns.ts'
 
 /** Selects a keyspace. */
@@ -81,8 +73,23 @@ interface KeyspaceOption {
   readonly keyspace?: string
 }
 
-/** Options of `fetch`, `takeTheirs` and `redo`. */
+/**
+ * Keys for a call of an offline session. An element of `session.pending`, or a conflict, stands for
+ * its key in its own keyspace.
+ */
+export type OfflineKeys = readonly (KeyInput | Omit<OfflineKey, 'key'>)[]
+
+/** Options of `fetch` and `takeTheirs`. */
 export interface FetchOptions extends CallOptions, KeyspaceOption {}
+
+/** Options of `redo`. */
+export interface RedoOptions extends FetchOptions {
+  /**
+   * Replay edits instead of failing with `RECEIPT_EXPIRED`. If an earlier commit did store them,
+   * they count twice. Default: false.
+   */
+  readonly force?: boolean
+}
 
 /** Options of an offline edit. */
 export interface OfflineEditOptions extends KeyspaceOption {
@@ -105,6 +112,10 @@ export interface OfflinePutOptions extends OfflineEditOptions {
  * Options of `commit`. `timeoutMs` applies to the commit, and again to the read that follows it.
  */
 export interface OfflineCommitOptions extends CallOptions {
+  /** Commit only the edits of these keys. Default: those of all keys, in every keyspace. */
+  readonly keys?: OfflineKeys
+  /** The keyspace of `keys`. Default: the session's keyspace. */
+  readonly keyspace?: string
   /**
    * The conflict policy for edits that do not set one. Default: the policy of each key's keyspace.
    */
@@ -114,19 +125,15 @@ export interface OfflineCommitOptions extends CallOptions {
 }
 
 /** The result of `commit` for one key. */
-export interface OfflineResult {
-  /** Name of the key's keyspace. */
-  readonly keyspace: string
-  /** The key as text. Use it for display: bytes that are not UTF-8 are escaped. */
-  readonly key: string
+export interface OfflineResult extends OfflineKey {
   /**
-   * How the edit was applied; `undefined` if it was committed but the response with the outcome was
-   * lost.
+   * How the edits were stored, by this commit or an earlier one; `undefined` if that is no longer
+   * known.
    */
   readonly outcome: WriteOutcome | undefined
   /**
-   * The key's current value as read after the commit or, if that read failed, as reported by the
-   * commit. `undefined` if the key has no value.
+   * The key's value after the commit, without edits that are still pending; `undefined` if it has
+   * none. If the key could not be read, the merged value, or else the one that was sent.
    */
   readonly value: Value | undefined
 }
@@ -136,23 +143,24 @@ export interface OfflineOptions {
   /** The name under which this device edits, at most 64 bytes. No other device may use it. */
   readonly actor: string
   /**
-   * The keyspace of calls that do not specify one. Default: `default`, whichever keyspace the
-   * client uses; `RingKvClient.offlineSession` takes the client's.
+   * The keyspace of calls that do not specify one. Default: `default`, and such calls fail with a
+   * client of another keyspace. `RingKvClient.offlineSession` takes the client's.
    */
   readonly keyspace?: string
   /** Returns the device's time, in microseconds since 1970. Default: the system clock. */
   readonly wallMicros?: () => number
+  /** @internal For the simulator: the source of the writer. Default: the operating system. */
+  readonly random?: Random
 }
 
 /** A key with an uncommitted edit. */
-export interface PendingEdit {
-  /** Name of the key's keyspace. */
-  readonly keyspace: string
-  /** The key as text. Bytes that are not UTF-8 are escaped. */
-  readonly key: string
+export interface PendingEdit extends OfflineKey {
   /** The local value; `undefined` if the edit deletes the key. */
   readonly value: Value | undefined
-  /** Whether all or part of the edit was sent in a commit whose outcome is unknown. */
+  /**
+   * Whether a commit may have stored all or part of the edit: it was imported, or sent in a commit
+   * whose outcome is not known.
+   */
   readonly inDoubt: boolean
 }
 
@@ -162,8 +170,15 @@ const SESSION_KEYS = new KnownKeys<OfflineOptions>('the options of an offline se
   actor: 1,
   keyspace: 1,
   wallMicros: 1,
+  random: 1,
 })
 const FETCH_KEYS = new KnownKeys<FetchOptions>('the options of fetch', { ...CALL, keyspace: 1 })
+const REDO_KEYS = new KnownKeys<RedoOptions>('the options of redo', {
+  ...CALL,
+  keyspace: 1,
+  force: 1,
+})
+const LOCAL_KEYS = new KnownKeys<KeyspaceOption>('the options of this call', { keyspace: 1 })
 const PUT_KEYS = new KnownKeys<OfflinePutOptions>('the options of an offline put', {
   ...EDIT,
   ttlMs: 1,
@@ -171,6 +186,8 @@ const PUT_KEYS = new KnownKeys<OfflinePutOptions>('the options of an offline put
 const EDIT_KEYS = new KnownKeys<OfflineEditOptions>('the options of an offline edit', EDIT)
 const COMMIT_KEYS = new KnownKeys<OfflineCommitOptions>('the options of commit', {
   ...CALL,
+  keys: 1,
+  keyspace: 1,
   onConflict: 1,
   merge: 1,
 })
@@ -183,7 +200,11 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   /** False if the session uses `default` only because it was given no keyspace. */
   private readonly hasKeyspace: boolean
   private readonly clock: OfflineClock
-  private readonly keys: Map<string, OfflineKeyState>
+  private readonly keys: Map<string, KeyState>
+  /** In hexadecimal. */
+  private readonly writer: string
+  /** That of the writer's last edit. */
+  private sequence = 0
   private readonly turns = new OfflineTurns()
   private clusterId: string | undefined
 
@@ -194,24 +215,24 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    */
   constructor(options: OfflineOptions, state?: OfflineState) {
     SESSION_KEYS.require(options)
-    const { actor, wallMicros = systemWallMicros } = options
+    const { actor, wallMicros = systemWallMicros, random } = options
     const problem = actorProblem(actor)
     if (problem !== undefined) throw invalid(problem)
     this.actor = actor
     this.keyspace = canonicalKeyspace(options.keyspace ?? '')
     this.hasKeyspace = options.keyspace !== undefined
     this.clock = new OfflineClock(wallMicros, state?.clock)
-    const keys = state?.keys ?? []
-    this.keys = byIdentity(keys.map(imported))
+    this.keys = new Map(state?.keys.map((each) => [idOf(each), each]))
+    const seeded = random && Array.from({ length: WRITER_BYTES }, () => random.integer(0, 255))
+    this.writer = (seeded ? Buffer.from(seeded) : randomBytes(WRITER_BYTES)).toString('hex')
     this.clusterId = state?.clusterId
   }
 
   /**
-   * Serializes the whole session as JSON. Persist it after every change that must survive a crash,
-   * and before a commit.
+   * Serializes the whole session as JSON. Persist it after every edit that must survive a crash,
+   * and after `commit`, `redo`, `takeTheirs` and `discard`.
    */
   export(): string {
-    for (const [id, state] of this.keys) this.keys.set(id, exported(state))
     const keys = [...this.keys.values()]
     const { actor, clusterId } = this
     const keyspace = this.hasKeyspace ? this.keyspace : ''
@@ -224,64 +245,111 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * Reads keys from one snapshot and caches them for offline use. A key with an uncommitted edit
    * keeps both the edit and the version that it is based on.
    */
-  async fetch(kv: Client, keys: readonly KeyInput[], options: FetchOptions = {}): Promise<void> {
+  async fetch(kv: Client, keys: OfflineKeys, options: FetchOptions = {}): Promise<void> {
     FETCH_KEYS.require(options)
-    const before = new Set(this.namesOf(keys, options).map((name) => this.keys.get(idOf(name))))
-    for (const { id, fresh } of await this.read(kv, keys, options)) {
-      const state = this.keys.get(id)
+    const names = this.namesFor(kv, keys, options)
+    const before = new Set(names.map((name) => this.keys.get(idOf(name))))
+    const { heads, at } = await this.read(this.callOf(kv, options), names)
+    for (const name of names) {
+      const state = this.keys.get(idOf(name))
       // A commit may have ended during the read, with a newer version.
-      const isOutdated = state && !before.has(state) && greatestDot(state) > greatestDot(fresh)
-      if (state?.edit === undefined && isOutdated !== true) this.keys.set(id, fresh)
+      const isOutdated = state && !before.has(state) && changedAt(state.base) > at
+      if (isOutdated !== true) this.take(name, heads.get(idOf(name))!)
     }
   }
 
-  /** Discards the pending edits of these keys, and continues from their stored versions. */
-  async takeTheirs(
-    kv: Client,
-    keys: readonly KeyInput[],
-    options: FetchOptions = {},
-  ): Promise<void> {
+  /**
+   * Discards the pending edits of these keys, and continues from their stored versions. If a key's
+   * keyspace has been dropped, the session forgets the key.
+   */
+  async takeTheirs(kv: Client, keys: OfflineKeys, options: FetchOptions = {}): Promise<void> {
     FETCH_KEYS.require(options)
+    const names = this.namesFor(kv, keys, options)
     await this.turns.run(kv.core, options, async (left) => {
-      for (const { id, fresh } of await this.read(kv, keys, { ...options, ...left }))
-        this.keys.set(id, fresh)
+      const call = this.callOf(kv, left)
+      const heads = new Map<string, Base>()
+      for (const keyspace of new Set(names.map((name) => name.keyspace))) {
+        const some = names.filter((name) => name.keyspace === keyspace)
+        try {
+          for (const [id, head] of (await this.read(call, some)).heads) heads.set(id, head)
+        } catch (error) {
+          const isKnown = some.some((name) => this.keys.has(idOf(name)))
+          if (!isKnown || !hasCode(error, 'KEYSPACE_UNKNOWN')) throw error
+        }
+      }
+      for (const name of names) {
+        const head = heads.get(idOf(name))
+        if (head === undefined) this.keys.delete(idOf(name))
+        else this.keys.set(idOf(name), unedited(name, head))
+      }
     })
   }
 
   /**
-   * Rebases the pending edits of these keys onto their stored versions: increments, list edits and
-   * patches apply to the new value, and a put or delete replaces it. An edit that the store already
-   * has is not applied twice. A put whose TTL has passed does not delete another writer's value,
-   * but takes its expiry, or is dropped if an edit followed the expiry. Review the result before
-   * committing.
-   * @throws `TYPE_MISMATCH`, `OVERFLOW` or `PATCH_FAILED` if an edit no longer applies; that key is
-   *   left unchanged.
-   * @throws `CONFLICT` if it cannot be determined whether an earlier commit stored an edit: the
-   *   key's history no longer reaches back to it, or the edit was exported and the actor has since
-   *   committed a later one that may include it. That key is left unchanged; use `takeTheirs`.
+   * Discards the pending edits of these keys without a connection, and continues from the values
+   * before them. An edit that is `inDoubt` may be stored all the same.
    */
-  async redo(kv: Client, keys: readonly KeyInput[], options: FetchOptions = {}): Promise<void> {
-    FETCH_KEYS.require(options)
-    await this.turns.run(kv.core, options, (left) => this.rebase(kv, keys, { ...options, ...left }))
+  discard(keys: OfflineKeys, options: KeyspaceOption = {}): void {
+    LOCAL_KEYS.require(options)
+    for (const name of this.namesOf(keys, options)) {
+      const base = this.keys.get(idOf(name))?.base ?? NO_BASE
+      const isKnown = base.context.length > 0 || base.ownAt > 0
+      if (isKnown && base.digest === undefined) this.keys.set(idOf(name), unedited(name, base))
+      else this.keys.delete(idOf(name))
+    }
   }
 
-  private async rebase(
-    kv: Client,
-    keys: readonly KeyInput[],
-    options: FetchOptions,
-  ): Promise<void> {
-    for (const { id, fresh } of await this.read(kv, keys, options)) {
-      const before = this.keys.get(id) ?? fresh
-      const known = await storedDot(kv.core, this.actor, before, fresh.read, callOptions(options))
+  /**
+   * Replays the pending edits of these keys on their stored versions, except those that are stored
+   * already. Increments, list edits, patches and deletes apply to the stored value. A put is merged
+   * with it, and wins only where both have changed; if its TTL has passed, it is dropped. Review
+   * the result before committing. A key that fails is left unchanged, and the others are redone.
+   * @throws `TYPE_MISMATCH`, `OVERFLOW` or `PATCH_FAILED` if an edit no longer applies.
+   * @throws `RECEIPT_EXPIRED` as `commit` does.
+   */
+  async redo(kv: Client, keys: OfflineKeys, options: RedoOptions = {}): Promise<void> {
+    REDO_KEYS.require(options)
+    const force = flagOf('force', options.force)
+    const names = this.namesFor(kv, keys, options)
+    await this.turns.run(kv.core, options, (left) =>
+      this.redoNow(this.callOf(kv, left), names, force),
+    )
+  }
+
+  private async redoNow(call: Call, names: readonly KeyName[], force: boolean): Promise<void> {
+    const { heads, at } = await this.read(call, names)
+    const states = names.flatMap((name) => this.keys.get(idOf(name)) ?? [])
+    const [evidence, rules] = await Promise.all([
+      readEvidence(call, states, at, heads),
+      readRedoRules(call, states),
+    ])
+    const unknown: KeyState[] = []
+    let failure: RingKvError | undefined
+    for (const name of names) {
+      const id = idOf(name)
+      const { receipts = new Map(), isIncomplete = false } = evidence.get(id) ?? {}
       // The program may have edited the key in the meantime.
-      const state = this.keys.get(id)
-      if (state?.edit === undefined) this.keys.set(id, fresh)
-      else {
-        const missing = operationsToRedo(state, fresh.read, known, this.clock.now())
-        const date = (minTimestamp: number): number => this.clock.nextTimestamp(minTimestamp)
-        this.keys.set(id, rebased(state, fresh.read, missing, date))
+      const current = withoutEarlyExpiries(this.keys.get(id) ?? unedited(name, NO_BASE), at)
+      const state = settled(current, receipts)
+      try {
+        if (state.log.length > 0 && isIncomplete && !force) unknown.push(state)
+        else this.keys.set(id, redone(state, heads.get(id)!, at, rules.get(id)))
+      } catch (error) {
+        if (!(error instanceof RingKvError)) throw error
+        failure ??= error
       }
     }
+    if (unknown.length > 0) throw receiptExpired(unknown)
+    if (failure !== undefined) throw failure
+  }
+
+  /**
+   * Binds the session to the cluster of `kv`, after its own cluster was restored from a backup into
+   * that one. The next commit conflicts for the keys that had a value when they were fetched, and
+   * `redo` resolves that. Edits that were committed after the backup do not come back.
+   */
+  rebind(kv: Client): void {
+    this.clusterId = kv.core.dispatcher.clusterId
   }
 
   // ---- editing, without a connection ------------------------------------------------------------
@@ -291,9 +359,9 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * expired or was not fetched.
    */
   get(key: KeyInput, options: KeyspaceOption = {}): Value | undefined {
-    refuseTransaction(options)
+    LOCAL_KEYS.require(options)
     const state = this.keys.get(idOf({ keyspace: this.keyspaceOf(options), key: toKey(key) }))
-    return ownValue(state && valueAt(state, this.clock.now()))
+    return ownValue(state && valueAt(state.local, this.clock.now()))
   }
 
   /**
@@ -370,9 +438,9 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   }
 
   /**
-   * Applies a JSON Patch to the key's document locally. The commit sends the resulting document,
-   * which is merged like that of a `put`: an `increment` adds up only under the rule `counter`,
-   * and a `test` is not checked again.
+   * Applies a JSON Patch to the key's document locally. The commit merges the resulting document.
+   * A field that was only incremented adds up, and a `test` that held for the fetched document must
+   * hold for the stored one.
    * @throws `INVALID_ARGUMENT` if the key was not fetched, and as `RingKvClient.patch` does.
    */
   patch(
@@ -390,139 +458,101 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
 
   /** The uncommitted edits. */
   get pending(): readonly PendingEdit[] {
-    return [...this.keys.values()].flatMap((state) => {
-      const { keyspace, key, value, edit } = state
-      if (edit === undefined) return []
-      const inDoubt = isInDoubt(state)
-      return [{ keyspace, key: keyString(key), value: ownValue(value), inDoubt }]
+    return this.edited(this.keys.keys()).map((state) => {
+      const value = ownValue(state.local.value)
+      return { ...offlineKey(state), value, inDoubt: state.inDoubt > 0 }
     })
   }
 
   // ---- committing -------------------------------------------------------------------------------
 
   /**
-   * Commits all pending edits atomically, and returns one result per edited key. Each edit is
-   * applied, or resolved against concurrent changes by the conflict policy. Afterwards the session
-   * has the newest versions and can be used further. `kv` must be connected with this session's
-   * `actor`. A call waits for an earlier `commit`, `redo` or `takeTheirs` of the session.
+   * Commits the pending edits atomically, and returns one result per edited key. Each edit is
+   * applied, or resolved against concurrent changes by the conflict policy, unless an earlier
+   * commit has stored it. Afterwards the session has the newest versions and can be used further.
+   * `kv` must be connected with this session's `actor`. A call waits for an earlier `commit`,
+   * `redo` or `takeTheirs` of the session. After any error, the edits that are not known to be
+   * stored stay pending.
    * @throws `CONFLICT` if any key cannot be resolved; nothing is written. `details` explains such
    *   keys (see `isConflict`). Call `redo` or `takeTheirs` for them, and repeat until it commits.
-   * @throws `RETRY` if other writers kept the keys busy until the timeout, or the keys could not be
-   *   read by then; nothing is written.
+   * @throws `RETRY` if the keys were busy or unreachable until the timeout; nothing is written.
    * @throws `OUTCOME_UNKNOWN` if the response was lost. Commit again: no edit is applied twice.
-   * @throws `CLOCK_AHEAD` if the device's clock had run ahead. The edits now have new timestamps,
-   *   by which the store recognizes them, so export again if you persist the session, then commit
-   *   again.
+   * @throws `TXN_TOO_LARGE` beyond the limits of a transaction. Commit some `keys` at a time.
+   * @throws `RECEIPT_EXPIRED` if the store can no longer tell whether it has an edit; nothing is
+   *   written. `details.keys` lists such keys. Call `takeTheirs`, or `redo` with `force`.
+   * @throws `UNIMPLEMENTED` below cluster version 15.
    */
   async commit(kv: Client, options: OfflineCommitOptions = {}): Promise<readonly OfflineResult[]> {
     COMMIT_KEYS.require(options)
-    if (options.merge !== undefined) encodeRules(options.merge)
+    const { keys, onConflict } = options
+    const merge = checkedMerge(options)
+    if (keys === undefined && options.keyspace !== undefined)
+      throw invalid('the option keyspace of commit is that of its keys: pass keys too, or omit it')
     this.checkActor(kv)
-    this.bindTo(kv)
-    return this.turns.run(kv.core, options, (left) => this.commitNow(kv, { ...options, ...left }))
-  }
-
-  private async commitNow(
-    kv: Client,
-    options: OfflineCommitOptions,
-  ): Promise<readonly OfflineResult[]> {
-    const expired = [...this.keys.values()].filter((each) => revocableExpiry(each) !== undefined)
-    if (expired.length > 0) {
-      for (const id of await findUnexpired(kv.core, expired, callOptions(options))) {
-        this.keys.set(id, withoutExpiry(this.keys.get(id)!))
-      }
-    }
-    const before = new Map([...this.keys].filter(([, { edit }]) => edit !== undefined))
-    if (before.size === 0) return []
-    if ([...before.values()].some(({ keyspace }) => keyspace === this.keyspace)) {
-      this.checkKeyspace(kv)
-    }
-    this.clock.synchronize(kv.core.dispatcher.clusterClock.now())
-    const batch = [...before].map(([id, state]) => ({ id, state: markSent(state) }))
-    for (const { id, state } of batch) this.keys.set(id, state)
-    const { response, ties } = await this.send(kv, before, options)
-    this.markUnsent(ties.keys(), before)
-    const written = batch
-      .map((item, at) => ({ ...item, result: response.results?.[at] }))
-      .filter(({ id }) => !ties.has(id))
-    const committed = written.map(({ id, state, result }) => {
-      const isMerged = result?.kind === 'written' && result.outcome === 'MERGED'
-      const committedValue = isMerged ? typedValue(result.value) : state.value
-      const after = afterCommit(this.keys.get(id)!, state, committedValue)
-      this.keys.set(id, after)
-      // Later edits start from this value.
-      return { id, state: after.edit === undefined ? after : state, result }
-    })
-    if (committed.length > 0) await this.refresh(kv, committed, options)
-    if (ties.size > 0) throw tieError(ties, before)
-    return written.map(({ id, state, result }) => {
-      const { keyspace, key } = state
-      const outcome = result?.kind === 'written' ? result.outcome : undefined
-      return {
-        keyspace,
-        key: keyString(key),
-        outcome,
-        value: ownValue(valueAt(this.keys.get(id)!, this.clock.now())),
-      }
+    const names = this.namesFor(kv, keys ?? [], options)
+    return this.turns.run(kv.core, options, async (left) => {
+      const states = this.edited(keys === undefined ? this.keys.keys() : names.map(idOf))
+      if (states.some((state) => state.options.lacksKeyspace)) this.checkKeyspace(kv)
+      const stored = await this.send(this.callOf(kv, left), states, { onConflict, merge })
+      return this.refresh(this.callOf(kv, options), stored)
     })
   }
 
   private async send(
-    kv: Client,
-    before: ReadonlyMap<string, OfflineKeyState>,
-    options: OfflineCommitOptions,
-  ): Promise<SentEdits> {
+    call: Call,
+    given: readonly KeyState[],
+    defaults: KeyState['options'],
+  ): Promise<StoredEdits[]> {
+    const now = call.core.dispatcher.clusterClock.now()
+    this.clock.synchronize(now)
+    const states = given.map((state) => ({ ...withoutEarlyExpiries(state, now), tried: defaults }))
+    for (const state of states) this.keys.set(idOf(state), { ...state, inDoubt: state.log.length })
+    const settle = (id: string, receipts: Receipts): void => {
+      const state = this.keys.get(id)
+      if (state !== undefined) this.keys.set(id, settled(state, receipts))
+    }
     try {
-      return await sendEdits(kv.core, before, options, callOptions(options))
+      const stored = await new OfflineCommit(call, states, defaults, settle).run()
+      return states.map((state) => stored.get(idOf(state))!)
     } catch (error) {
-      // The commit certainly had no effect, so none of its dots has reached the store.
-      if (error instanceof RingKvError && !isOutcomeUnknown(error)) {
-        this.markUnsent(before.keys(), before)
-        if (error.code === 'CLOCK_AHEAD') this.clampDates(kv.core.dispatcher.clusterClock.now())
+      if (isOutcomeUnknown(error)) throw advised(error)
+      // This commit has had no effect, so only the earlier doubts remain.
+      for (const before of states) {
+        const state = this.keys.get(idOf(before))
+        if (state === undefined) continue
+        const inDoubt = Math.max(0, state.inDoubt - (before.log.length - before.inDoubt))
+        this.keys.set(idOf(state), { ...state, inDoubt })
       }
-      throw error
+      throw advised(error)
     }
   }
 
-  private markUnsent(ids: Iterable<string>, before: ReadonlyMap<string, OfflineKeyState>): void {
-    for (const id of ids) this.keys.set(id, { ...this.keys.get(id)!, sent: before.get(id)!.sent })
-  }
-
-  private clampDates(now: number): void {
-    this.clock.synchronize(now)
-    this.clock.setBack(now)
-    for (const [id, state] of this.keys) this.keys.set(id, withClampedDates(state, now))
-  }
-
-  /**
-   * Reads the newest versions of the committed keys. If that fails, the session keeps its local
-   * state.
-   */
-  private async refresh(
-    kv: Client,
-    batch: readonly BatchItem[],
-    options: OfflineCommitOptions,
-  ): Promise<void> {
-    const targets = batch.map(({ state }) => state)
+  /** Continues from the stored versions. If they cannot be read, the settled bases remain. */
+  private async refresh(call: Call, stored: readonly StoredEdits[]): Promise<OfflineResult[]> {
+    const heads = new Map<string, Base>()
+    for (const { state, result, isAsSent } of stored) {
+      const { timestamp = 0, context } = result
+      if (!isAsSent || context === undefined) continue
+      heads.set(idOf(state), { ...state.base, timestamp, context, ownAt: 0, createdBy: timestamp })
+    }
+    const unread = stored.map(({ state }) => state).filter((state) => !heads.has(idOf(state)))
     try {
-      for (const version of await readVersions(kv.core, targets, callOptions(options))) {
-        const { keyspace, key, read } = version
-        const id = idOf({ keyspace, key })
-        if (this.keys.get(id)?.edit === undefined) this.keys.set(id, freshKey(keyspace, key, read))
-      }
-      const rebases = batch.map(async ({ id, state, result }) => {
-        if (this.keys.get(id)!.edit === undefined || result?.kind !== 'written') return
-        if (this.keys.get(id)!.read !== state.read) return
-        const committed = await readCommitted(kv.core, state, result, callOptions(options))
-        this.keys.set(id, onCommitted(this.keys.get(id)!, committed, options, this.clock))
-      })
-      // No read may change the session after the commit has returned.
-      await Promise.allSettled(rebases)
-      await Promise.all(rebases)
+      if (unread.length > 0)
+        for (const [id, head] of (await this.read(call, unread)).heads) heads.set(id, head)
     } catch (error) {
       // The commit succeeded, so an abort must not report it as failed.
-      if (!(error instanceof RingKvError) && options.signal?.aborted !== true) throw error
+      if (!(error instanceof RingKvError) && call.signal?.aborted !== true) throw error
     }
+    return stored.map(({ state, result }) => {
+      const merged = result.outcome === 'MERGED' ? typedValue(result.value) : undefined
+      const head = heads.get(idOf(state)) ?? { ...state.base, ...(merged && { value: merged }) }
+      const current = this.keys.get(idOf(state))
+      // A fetch may have ended in the meantime, with a newer version.
+      if (current && changedAt(current.base) <= Math.max(changedAt(head), state.base.ownAt))
+        this.take(state, head)
+      const value = ownValue(valueAt(head, this.clock.now()))
+      return { ...offlineKey(state), outcome: result.outcome, value }
+    })
   }
 
   // ---- details ----------------------------------------------------------------------------------
@@ -537,70 +567,93 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     this.edit(key, { op, elements: elements.map((each) => copyOf(typedScalar(each))) }, options)
   }
 
-  private edit(keyInput: KeyInput, operation: OfflineOperation, options: OfflineEditOptions): void {
+  private edit(keyInput: KeyInput, operation: Operation, given: OfflineEditOptions): void {
     const optionKeys = operation.op === 'put' ? PUT_KEYS : EDIT_KEYS
-    optionKeys.require(options)
-    const { onConflict, merge } = options
-    if (merge !== undefined) encodeRules(merge)
-    if (onConflict !== undefined) encodePolicy(onConflict)
-    const key = toKey(keyInput)
-    const keyspace = this.keyspaceOf(options)
-    const id = idOf({ keyspace, key })
-    const known = this.keys.get(id)
+    optionKeys.require(given)
+    const merge = checkedMerge(given)
+    const name = { keyspace: this.keyspaceOf(given), key: toKey(keyInput) }
+    const known = this.keys.get(idOf(name))
     if (known === undefined && operation.op !== 'put') {
-      throw invalid(`"${keyText(key)}" was not fetched: fetch it while connected`)
+      throw invalid(`"${keyText(name.key)}" was not fetched: fetch it while connected`)
     }
-    const state = known ?? freshKey(keyspace, key, NO_VERSION)
-    const date = this.clock.nextTimestamp(greatestDot(state))
-    const current = withExpiry(state, this.clock.now(), { ...operation, date })
-    const next = edited(
-      current,
-      { ...operation, date },
-      { onConflict, merge: merge && { ...merge } },
-    )
+    const state = known ?? unedited(name, NO_BASE)
+    const lacksKeyspace = (!this.hasKeyspace && given.keyspace === undefined) || undefined
+    const options = {
+      onConflict: given.onConflict ?? state.options.onConflict,
+      merge: combinedRules(merge, state.options.merge),
+      lacksKeyspace: lacksKeyspace ?? state.options.lacksKeyspace,
+    }
     // Together with those of earlier edits, the rules may exceed the limit of a write.
-    if (merge !== undefined) encodeRules(next.edit!.merge!)
-    this.keys.set(id, next)
+    if (merge !== undefined) encodeRules(options.merge!)
+    const { base, local } = state
+    const edit = {
+      ...operation,
+      writer: this.writer,
+      sequence: ++this.sequence,
+      date: this.clock.nextDate(Math.max(greatestCounter(clockOf(base)), base.ownAt)),
+      since: this.clock.state.reading,
+      followsExpiry: hasPassed(local.expiry, this.clock.now()) || undefined,
+    }
+    this.keys.set(idOf(name), { ...appended(state, edit), options })
+  }
+
+  /** The keys among `ids` that have edits. */
+  private edited(ids: Iterable<string>): KeyState[] {
+    const states = [...new Set(ids)].flatMap((id) => this.keys.get(id) ?? [])
+    return states.filter(({ log }) => log.length > 0)
+  }
+
+  /** Continues from `head`, unless the key has edits. */
+  private take(name: KeyName, head: Base): void {
+    if (!this.keys.get(idOf(name))?.log.length) this.keys.set(idOf(name), unedited(name, head))
   }
 
   private async read(
-    kv: Client,
-    keys: readonly KeyInput[],
-    options: FetchOptions,
-  ): Promise<{ id: string; fresh: OfflineKeyState }[]> {
-    this.bindTo(kv)
-    if (options.keyspace === undefined) this.checkKeyspace(kv)
-    const keyspace = this.keyspaceOf(options)
-    const versions = await readVersions(kv.core, this.namesOf(keys, options), callOptions(options))
-    this.clock.synchronize(kv.core.dispatcher.clusterClock.now())
-    return versions.map(({ key, read }) => {
-      return { id: idOf({ keyspace, key }), fresh: freshKey(keyspace, key, read) }
-    })
+    call: Call,
+    names: readonly KeyName[],
+  ): Promise<{ readonly heads: Map<string, Base>; readonly at: number }> {
+    const at = await beginSnapshot(call)
+    const heads = await readVersions(call, names, at)
+    this.clock.synchronize(call.core.dispatcher.clusterClock.now())
+    return { heads, at }
   }
 
-  private namesOf(keys: readonly KeyInput[], options: KeyspaceOption): KeyName[] {
+  private callOf({ core }: Client, options: CallOptions): Call {
+    return { core, actor: this.actor, deadlineMs: core.deadline(options), signal: options.signal }
+  }
+
+  /** Like `namesOf`, for a call with a connection, which must fit the session. */
+  private namesFor(kv: Client, keys: OfflineKeys, options: KeyspaceOption): KeyName[] {
+    const names = this.namesOf(keys, options)
+    if (options.keyspace === undefined && !keys.every(isQualified)) this.checkKeyspace(kv)
+    kv.core.checkCluster('the offline session', this.clusterId, REBIND_ADVICE)
+    this.clusterId ??= kv.core.dispatcher.clusterId
+    return names
+  }
+
+  /** Each key once. */
+  private namesOf(keys: OfflineKeys, options: KeyspaceOption): KeyName[] {
     const given: unknown = keys
     if (!Array.isArray(given)) throw invalid('keys must be an array')
     const keyspace = this.keyspaceOf(options)
-    return keys.map((key) => ({ keyspace, key: toKey(key) }))
+    const names = keys.map((key) =>
+      isQualified(key)
+        ? { keyspace: canonicalKeyspace(key.keyspace), key: toKey(key.keyBytes) }
+        : { keyspace, key: toKey(key) },
+    )
+    return [...new Map(names.map((name) => [idOf(name), name])).values()]
   }
 
   private keyspaceOf({ keyspace }: KeyspaceOption): string {
     return keyspace === undefined ? this.keyspace : canonicalKeyspace(keyspace)
   }
 
-  private bindTo(kv: Client): void {
-    kv.core.checkCluster('the offline session', this.clusterId)
-    this.clusterId ??= kv.core.dispatcher.clusterId
-  }
-
   private checkKeyspace(kv: Client): void {
     const other = canonicalKeyspace(kv.core.defaults.keyspace)
     if (this.hasKeyspace || other === this.keyspace) return
     throw invalid(
-      `an offline session without a keyspace uses "${this.keyspace}", but its client uses ` +
-        `${quoted(other)}: create it with kv.offlineSession(), give it the option keyspace, or ` +
-        `use a client of "${this.keyspace}"`,
+      `the offline session has no keyspace, but its client uses ${quoted(other)}: create it with ` +
+        'kv.offlineSession(), or pass the option keyspace to its constructor or to import',
     )
   }
 
@@ -614,17 +667,45 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   }
 }
 
-interface BatchItem {
-  readonly id: string
-  readonly state: OfflineKeyState
-  readonly result: OperationResult | undefined
+const REBIND_ADVICE = ': if that is a restored backup of the first, call session.rebind(kv)'
+
+function isQualified(key: OfflineKeys[number]): key is Omit<OfflineKey, 'key'> {
+  const { keyspace, keyBytes } = Object(key) as Partial<OfflineKey>
+  return typeof keyspace === 'string' && types.isUint8Array(keyBytes)
 }
 
-const NO_VERSION: OfflineVersion = {
-  timestamp: 0,
-  value: undefined,
-  context: new Uint8Array(0),
-  expiry: 0,
+function changedAt({ timestamp, ownAt }: Base): number {
+  return Math.max(timestamp, ownAt)
+}
+
+/** Validates the policy and the rules, and returns a copy of the rules. */
+function checkedMerge({ onConflict, merge }: KeyState['options']): MergeRules | undefined {
+  if (onConflict !== undefined) encodePolicy(onConflict)
+  if (merge !== undefined) encodeRules(merge)
+  return merge && { ...merge }
+}
+
+/** The later rules replace those that they cover. */
+function combinedRules(later?: MergeRules, earlier?: MergeRules): MergeRules | undefined {
+  if (later === undefined) return earlier
+  const kept = Object.entries(earlier ?? {}).filter(
+    ([path]) => !Object.keys(later).some((each) => coversPointer(each, path)),
+  )
+  return { ...later, ...Object.fromEntries(kept) }
+}
+
+/** The error of a commit, with the advice that applies to a session. */
+function advised(error: unknown): unknown {
+  if (!(error instanceof RingKvError)) return error
+  if (['NO_QUORUM', 'DEADLINE', 'OVERLOADED'].includes(error.code)) {
+    const retry = new RingKvError('RETRY', `nothing was committed: ${error.message}`)
+    return Object.assign(retry, { cause: error })
+  }
+  if (error.code === 'OUTCOME_UNKNOWN')
+    error.message = error.message.replace(RESOLVE_ADVICE, 'Commit again: no edit is applied twice')
+  if (error.code === 'TXN_TOO_LARGE')
+    error.message += '. An offline session commits some keys at a time with commit(kv, { keys })'
+  return error
 }
 
 /** A copy that the program may modify. */
@@ -637,36 +718,6 @@ function copyOf<Typed extends TypedValue>(value: Typed): Typed {
   if (value.type === 'list')
     return { type: 'list', value: value.value.map(copyOf) } as unknown as Typed
   return value.type === 'bytes' ? { ...value, value: new Uint8Array(value.value) } : value
-}
-
-function callOptions({ timeoutMs, signal }: CallOptions): CallOptions {
-  return {
-    ...(timeoutMs === undefined ? {} : { timeoutMs }),
-    ...(signal === undefined ? {} : { signal }),
-  }
-}
-
-/**
- * Indexes keys by canonical keyspace name and key. Older exports may contain one key under two
- * names of its keyspace; throws if both have an edit.
- */
-function byIdentity(keys: readonly OfflineKeyState[]): Map<string, OfflineKeyState> {
-  const known = new Map<string, OfflineKeyState>()
-  for (const each of keys) {
-    const state = { ...each, keyspace: canonicalKeyspace(each.keyspace) }
-    const id = idOf(state)
-    const other = known.get(id)
-    if (other?.edit !== undefined && state.edit !== undefined) {
-      throw invalid(`this session holds two edits of "${keyText(state.key)}" in one keyspace`)
-    }
-    if (other?.edit === undefined) known.set(id, state)
-  }
-  return known
-}
-
-/** The canonical name of a keyspace in a session and its exports. */
-function canonicalKeyspace(keyspace: string): string {
-  return shownKeyspace(keyspaceName(keyspace))
 }
 
 function systemWallMicros(): number {

@@ -40,13 +40,13 @@ export interface PatchOptions extends WriteOptions {
   readonly ifExists?: boolean
 }
 
-/** The key of an option of a put that only `OfflineSession` sets. */
-export const EDIT_TIMES = Symbol('edit times')
+/** The key of an option of a put or delete that only `OfflineSession` sets. */
+export const OFFLINE_FIELDS = Symbol('offline fields')
 
-export interface EditTimesOption {
-  readonly [EDIT_TIMES]?: Pick<
+export interface OfflineFields {
+  readonly [OFFLINE_FIELDS]?: Pick<
     wire.PutRequest.$Properties,
-    'editTimes' | 'deletedAt' | 'examinedAt'
+    'offline' | 'editTimes' | 'examinedAt'
   >
 }
 

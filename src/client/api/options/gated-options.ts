@@ -16,6 +16,10 @@ type Operation = wire.Operation.$Properties
 
 /** The option of a write that needs the newest feature; undefined if it has none. */
 export function gatedOption(request: WireRequest, sessionActor: string): GatedOption | undefined {
+  // All writes of a session's commit are offline writes.
+  const first = request.transact?.then?.[0]
+  if ((first?.put ?? first?.delete)?.offline)
+    return { feature: 'offlineReceipts', what: 'the commit of an offline session' }
   if (hasOperation(request, isIfExists))
     return { feature: 'patchIfExists', what: 'a patch with ifExists' }
   const { transact, commit } = request

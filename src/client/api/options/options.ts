@@ -18,7 +18,7 @@ const TIMEOUT_MS_DEFAULT = 10_000
 export interface ConnectOptions extends LoginOptions {
   /**
    * Name of this client, at most 64 bytes. It is recorded as the author of the versions that the
-   * client writes, and identifies its offline edits. Default: none.
+   * client writes, and names its offline edits in vector clocks. Default: none.
    */
   readonly actor?: string
   /**
@@ -157,7 +157,7 @@ export interface OverwriteOptions extends WriteOptions {
   readonly context?: Uint8Array
   /**
    * Increasing counters of this client's own edits made offline on top of `context`. Requires the
-   * `actor` option of `connect`. `OfflineSession` sets this automatically. Default: none.
+   * `actor` option of `connect`. `OfflineSession` does not use them. Default: none.
    */
   readonly ownDots?: readonly number[]
   /** The conflict policy for this write. Default: the keyspace's policy. */
@@ -180,7 +180,7 @@ export interface PutOptions extends OverwriteOptions {
   readonly expiry?: number | Date
   /**
    * With `ownDots`: keep the expiry of the stored value. `expiry` then applies only if the key has
-   * no value, or below cluster version 8. `OfflineSession` sets this automatically. Default: false.
+   * no value, or below cluster version 8. Default: false.
    */
   readonly keepExpiry?: boolean
   /**

@@ -13,10 +13,10 @@ import { checkRulesFit, parseRules } from '../../../versions/json/rules.ts'
 import { expiryProblem } from '../../../versions/expiry.ts'
 import type { ClusterClock } from '../../dispatch/cluster-clock.ts'
 import {
-  EDIT_TIMES,
   encodeRules,
+  OFFLINE_FIELDS,
   patchRequest,
-  type EditTimesOption,
+  type OfflineFields,
   type PatchOperation,
   type PatchOptions,
 } from '../options/document-options.ts'
@@ -161,7 +161,7 @@ export function putRequest(
   keyspace: string,
   key: Key,
   value: AnyValueInput,
-  options: WithoutCall<PutOptions> & EditTimesOption,
+  options: WithoutCall<PutOptions>,
   clock: ClusterClock,
 ): wire.PutRequest.$Properties {
   const request: wire.PutRequest.$Properties = {
@@ -177,7 +177,6 @@ export function putRequest(
     request.ttlMicros = Math.ceil(ttlMs * 1000)
   } else if (expiry !== undefined) request.expiry = expiryMicros(expiry)
   if (flagOf('keepExpiry', options.keepExpiry)) request.keepExpiry = true
-  if (options[EDIT_TIMES] !== undefined) Object.assign(request, options[EDIT_TIMES])
   if (flagOf('ifAbsent', options.ifAbsent)) request.ifAbsent = true
   if (options.merge !== undefined) {
     request.merge = encodeRules(options.merge)
@@ -202,8 +201,9 @@ export function deleteRequest(
 
 function addOverwrite(
   request: wire.PutRequest.$Properties | wire.DeleteRequest.$Properties,
-  options: WithoutCall<OverwriteOptions>,
+  options: WithoutCall<OverwriteOptions> & OfflineFields,
 ): void {
+  if (options[OFFLINE_FIELDS] !== undefined) Object.assign(request, options[OFFLINE_FIELDS])
   if (options.context !== undefined) {
     // On the wire an empty context means no context, so the write would overwrite unconditionally.
     const length = (options.context as Partial<Uint8Array> | null)?.length

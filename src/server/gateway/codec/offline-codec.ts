@@ -29,7 +29,6 @@ export function withOffline<Write extends OperationOf<'put' | 'delete'>>(
   if (date === 0) throw invalid('an offline write needs a date')
   const start = OFFLINE_STARTS[request.start ?? 0]
   const base = decodeBase(request, write.op === 'put' ? write.value : undefined)
-  if (start === 'expired' && base.baseSplice) throw invalid('a value that has expired is no base')
   const offline = {
     edits: decodeEdits(request.edits ?? []),
     date,

@@ -1,0 +1,179 @@
+/**
+ * Replays the log of a key on its stored version. Edits keep their identities and dates.
+ *
+ * | the edit | becomes |
+ * | --- | --- |
+ * | an increment, list edit, patch or delete | itself |
+ * | a put | a put of its merge with the stored value, in which it wins what clashes |
+ * | a put after a delete or an assumed expiry | itself, because it has not changed a value |
+ * | a put whose TTL has passed | nothing, like the edits that expired with it |
+ *
+ * Each put is merged on its own, since an earlier commit may still store any prefix of the log.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { keyText } from '../../../base/ids.ts'
+import { NEWEST_RULES } from '../../../versions/evaluation-rules.ts'
+import { hasPassed } from '../../../versions/expiry.ts'
+import { parseRules, type PathRule } from '../../../versions/json/rules.ts'
+import { mergeValues } from '../../../versions/merge.ts'
+import { diffSequences, Interner, WORK_STEPS_MAX } from '../../../versions/sequence-diff.ts'
+import type { Scalar, Value } from '../../../versions/value.ts'
+import { edited } from '../transactions/overlay.ts'
+import {
+  after,
+  appended,
+  digestText,
+  isOverwrite,
+  isSameValue,
+  replay,
+  startOf,
+  unedited,
+  withValue,
+  type Base,
+  type Contents,
+  type KeyState,
+  type LoggedEdit,
+} from './offline-log.ts'
+import { testsOf } from './offline-patches.ts'
+import type { RedoRules } from './offline-rules.ts'
+
+/**
+ * Throws as the server would if an edit does not apply.
+ * @param head the version at `now`, which has none of the edits
+ */
+export function redone(
+  state: KeyState,
+  head: Base,
+  now: number,
+  given: RedoRules = { text: false, rules: [] },
+): KeyState {
+  const { key, base } = state
+  if (state.log.length === 0) return unedited(state, head)
+  const log = state.log.map((edit) => ({ ...edit, since: now }))
+  const isUnchanged = !base.digest && isSameValue(base.value, head.value)
+  if (isUnchanged && base.expiry === head.expiry && startOf(base, log) !== 'expired')
+    return { ...state, base: head, log }
+  const steps = testsOf(state)
+  if (steps.length > 0) edited(keyText(key), head.value, { op: 'patch', steps })
+
+  const dropped = expiredCount(log, now)
+  if (dropped === log.length) return unedited(state, head)
+  const lastOverwrite = log.findLastIndex(isOverwrite)
+  const paths = given.rules.flatMap((rules) => parseRules(Object.entries(rules)))
+  const inDoubt = Math.max(0, state.inDoubt - dropped)
+  let next: KeyState = { ...state, base: head, local: head, log: [], inDoubt }
+  let contents = replay(key, base, log.slice(0, dropped))
+  let isNewValue = false
+  for (const [at, logged] of log.entries()) {
+    if (at < dropped) continue
+    const before = contents
+    contents = after(key, before, logged)
+    isNewValue ||= logged.followsExpiry === true || logged.op === 'delete'
+    const older = logged.older && { firstDate: logged.older.firstDate }
+    const edit = { ...logged, followsExpiry: undefined, older }
+    if (logged.followsExpiry && edit.op === 'put') {
+      // It still creates a new value, into which no change of the stored one may merge.
+      const { writer, sequence, date } = edit
+      next = appended(next, { op: 'delete', writer, sequence, date, since: now, older })
+    }
+    if (edit.op !== 'put' && (edit.digest === undefined || next.local.digest === undefined)) {
+      try {
+        next = appended(next, { ...edit, digest: undefined })
+        continue
+      } catch (error) {
+        // An edit that a put or delete has replaced must not block it, and goes on as a put.
+        if (at > lastOverwrite || !(error instanceof RingKvError)) throw error
+      }
+    }
+    if (contents.digest !== undefined) {
+      next = appended(next, edit)
+      continue
+    }
+    const mine = contents.value!
+    const theirs = next.local.value
+    const put = withValue(edit, mine)
+    if (isNewValue || theirs === undefined) {
+      next = appended(next, put)
+      continue
+    }
+    const value = mergedPut(state, before, theirs, mine, { text: given.text, paths })
+    // As in a merge, the stored TTL stays unless the put has changed it.
+    const expiry = contents.expiry === before.expiry ? undefined : put.expiry
+    next = appended(next, { ...put, value, expiry })
+  }
+  return next
+}
+
+/** The number of leading edits that have ended with the TTL of one of their puts. */
+function expiredCount(log: readonly LoggedEdit[], now: number): number {
+  let [count, expiry] = [0, 0]
+  for (const [at, edit] of log.entries()) {
+    if (edit.followsExpiry && expiry > 0) count = at
+    if (edit.followsExpiry || edit.op === 'delete') expiry = 0
+    if (edit.op === 'put') expiry = edit.expiry ?? expiry
+  }
+  return hasPassed(expiry, now) ? log.length : count
+}
+
+/** `theirs` with the change from `before` to `mine`. Where both have changed, `mine` wins. */
+function mergedPut(
+  { base }: KeyState,
+  before: Contents,
+  theirs: Value,
+  mine: Value,
+  { text, paths }: { readonly text: boolean; readonly paths: readonly PathRule[] },
+): Value {
+  // `theirs` has a part of the change, which must not count twice. Only fields can be told apart.
+  const isPartlyStored = base.digest !== undefined && before.digest !== undefined
+  if (isPartlyStored && (mine.type !== 'json' || digestText(theirs) === base.digest)) return mine
+  if (isSameValue(before.value, theirs)) return mine
+  const merge = (other: Value): Value | undefined => {
+    const result = mergeValues(before.value, other, mine, {
+      text,
+      paths: isPartlyStored ? [] : paths,
+      mineIsHigher: true,
+      mineWinsFields: true,
+      mergesCreations: base.context.length > 0 || mine.type === 'json',
+      evaluation: NEWEST_RULES,
+      valueByteLimit: Infinity,
+    })
+    return result.kind === 'merged' ? result.value : undefined
+  }
+  const merged = merge(theirs)
+  if (merged !== undefined) return merged
+  const rest = withoutClashes(before.value, theirs, mine, text)
+  return (rest && merge(rest)) ?? mine
+}
+
+/** For lists and texts: `theirs` without its changes of the elements that `mine` has changed. */
+function withoutClashes(
+  base: Value | undefined,
+  theirs: Value,
+  mine: Value,
+  text: boolean,
+): Value | undefined {
+  const isLines = text && mine.type === 'string'
+  if (base?.type !== mine.type || theirs.type !== mine.type) return undefined
+  if (!isLines && mine.type !== 'list') return undefined
+  const interner = new Interner()
+  const [was, their, my] = [elementsOf(base), elementsOf(theirs), elementsOf(mine)]
+  const numbers = (side: readonly Scalar[]): number[] => side.map((each) => interner.scalar(each))
+  const budget = { steps: WORK_STEPS_MAX }
+  const theirHunks = diffSequences(numbers(was), numbers(their), budget)
+  const myHunks = diffSequences(numbers(was), numbers(my), budget)
+  if (theirHunks === undefined || myHunks === undefined) return undefined
+  // Changes of adjacent lines clash too.
+  const margin = isLines ? 1 : 0
+  let kept = their
+  for (const { start, end, from, to } of theirHunks.toReversed()) {
+    if (myHunks.some((hunk) => hunk.start < end + margin && start < hunk.end + margin))
+      kept = [...kept.slice(0, from), ...was.slice(start, end), ...kept.slice(to)]
+  }
+  if (!isLines) return { type: 'list', value: kept }
+  return { type: 'string', value: kept.map(({ value }) => value as string).join('\n') }
+}
+
+function elementsOf(value: Value): readonly Scalar[] {
+  if (value.type === 'list') return value.value
+  return (value.value as string).split('\n').map((line) => ({ type: 'string', value: line }))
+}

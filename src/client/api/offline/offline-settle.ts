@@ -1,0 +1,88 @@
+/** Finds out which edits of a session an earlier commit has stored, and settles them. */
+import { rejectionError, type RingKvError } from '../../../base/errors.ts'
+import { keyBytes, keyString, keyText } from '../../../base/ids.ts'
+import { RECEIPT_LIFETIME_MICROS } from '../../../model/receipts.ts'
+import { readReceipts, readVersions, type Call } from './offline-fetch.ts'
+import { idOf, settled, type Base, type KeyState, type Receipts } from './offline-log.ts'
+import { hasOlderEdits, storedByOlderSdk } from './offline-older-exports.ts'
+
+/** A key of an offline session. The calls of a session that take `keys` accept it. */
+export interface OfflineKey {
+  /** Name of the key's keyspace. */
+  readonly keyspace: string
+  /** The key as text. Use it for display: bytes that are not UTF-8 are escaped. */
+  readonly key: string
+  /** The bytes of the key. */
+  readonly keyBytes: Uint8Array
+}
+
+/** `details` of an error with code `RECEIPT_EXPIRED` from an offline session. */
+export interface ReceiptExpiredDetails {
+  /** The keys with edits that an earlier commit may or may not have stored. */
+  readonly keys: readonly OfflineKey[]
+}
+
+/** What the store knows about the log of one key. */
+export interface Evidence {
+  readonly receipts: Receipts
+  /** The edits that the receipts do not cover may be stored all the same. */
+  readonly isIncomplete: boolean
+}
+
+/**
+ * Returns the evidence for each key, by `idOf`.
+ * @param at a snapshot; it may be 0, for the newest receipts, unless a log `hasOlderEdits`
+ * @param heads the versions at that snapshot, if the caller has them
+ */
+export async function readEvidence(
+  call: Call,
+  states: readonly KeyState[],
+  at: number,
+  heads?: ReadonlyMap<string, Base>,
+): Promise<Map<string, Evidence>> {
+  const [found, versions] = await Promise.all([
+    readReceipts(call, states, at),
+    heads ?? readVersions(call, states.filter(hasOlderEdits), at),
+  ])
+  const evidence = new Map<string, Evidence>()
+  for (const state of states) {
+    const id = idOf(state)
+    const receipts = found.get(id)!
+    const rest = settled(state, receipts)
+    const more = hasOlderEdits(rest)
+      ? await storedByOlderSdk(call, rest, versions.get(id)!, rest !== state)
+      : new Map()
+    const isIncomplete = more === undefined || hasOutlivedReceipts(call, rest)
+    evidence.set(id, { receipts: new Map([...receipts, ...(more ?? [])]), isIncomplete })
+  }
+  return evidence
+}
+
+/** Whether the receipt of a commit of one of the edits could have expired by now. */
+export function hasOutlivedReceipts({ core }: Call, state: KeyState): boolean {
+  const since = sinceOf(state)
+  return since > 0 && since + RECEIPT_LIFETIME_MICROS < core.dispatcher.clusterClock.now()
+}
+
+/** The earliest known time at which an edit of the log was not stored; 0 = none is known. */
+export function sinceOf({ log }: KeyState): number {
+  return log.reduce(
+    (least, { since }) => (least && since ? Math.min(least, since) : least || since),
+    0,
+  )
+}
+
+export function receiptExpired(states: readonly KeyState[]): RingKvError<ReceiptExpiredDetails> {
+  const others = states.length > 1 ? ` and ${states.length - 1} more` : ''
+  const cause = hasOlderEdits(states[0]!)
+    ? 'they come from an export of a release before 0.16.0, which left no receipts'
+    : 'they are older than the 90 days for which receipts are kept'
+  const message =
+    `an earlier commit may have stored the edits of "${keyText(states[0]!.key)}"${others}: ${cause}. ` +
+    'Check the stored values, then call takeTheirs, or redo with force: true'
+  return rejectionError('RECEIPT_EXPIRED', message, { keys: states.map(offlineKey) })
+}
+
+export function offlineKey({ keyspace, key }: KeyState): OfflineKey {
+  return { keyspace, key: keyString(key), keyBytes: new Uint8Array(keyBytes(key)) }
+}
