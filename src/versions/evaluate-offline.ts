@@ -226,6 +226,8 @@ function explain(edit: Edit, reason: ConflictReason): ConflictExplanation {
   const { actor, counter } = edit.dated
   const known = edit.context?.clock ?? EMPTY_CLOCK
   const next = Math.max(counter, counterOf(known, actor) + 1, known.dropped + 1)
+  // Only a forged context has the greatest counter, but a higher one could not be encoded.
+  const clock = Number.isSafeInteger(next) ? advanceClock(known, actor, next) : known
   const { value, author } = incoming
   return {
     relation:
@@ -233,7 +235,7 @@ function explain(edit: Edit, reason: ConflictReason): ConflictExplanation {
     reason,
     base: baseSideOf(edit),
     theirs: head && sideOf(head),
-    mine: { timestamp: writeTimestamp, clock: advanceClock(known, actor, next), value, author },
+    mine: { timestamp: writeTimestamp, clock, value, author },
   }
 }
 

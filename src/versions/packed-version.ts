@@ -104,22 +104,22 @@ export function creationOfSimple(packed: string): number | undefined {
   const authorBytes = (flags & FLAG_AUTHOR) === 0 ? -1 : packed.charCodeAt(TIMESTAMP_END)
   const at = TIMESTAMP_END + 1 + authorBytes
   // Nearly always the author is short, and the varint has the eight bytes of a time since 1987.
-  const [low, high] = [u32At(packed, at), u32At(packed, at + 4)]
-  const isUsual =
-    authorBytes < 0x80 && (low & 0x80808080) === ~0x7f7f7f7f && (high & 0x80808080) === ~0x7f7f7fff
-  return isUsual
-    ? varintBits(high) * 2 ** 28 + varintBits(low)
-    : unpackVersion(packed, '').recreatedAt
+  const low = varintBits(packed, at, 0x80)
+  const high = varintBits(packed, at + 4, 0)
+  const isUsual = authorBytes < 0x80 && low >= 0 && high >= 0
+  return isUsual ? high * 2 ** 28 + low : unpackVersion(packed, '').recreatedAt
 }
 
-/** The 28 bits in four bytes of a varint, which were read as a big-endian number. */
-function varintBits(bytes: number): number {
-  return (
-    ((bytes >>> 24) & 0x7f) |
-    ((bytes >>> 9) & 0x3f80) |
-    ((bytes << 6) & 0x1fc000) |
-    ((bytes & 0x7f) << 21)
-  )
+/**
+ * The 28 bits in four bytes of a varint; −1 if it does not have these four.
+ * @param more the continuation bit that the last of them must have
+ */
+function varintBits(bytes: string, at: number, more: number): number {
+  const a = bytes.charCodeAt(at) ^ 0x80
+  const b = bytes.charCodeAt(at + 1) ^ 0x80
+  const c = bytes.charCodeAt(at + 2) ^ 0x80
+  const d = bytes.charCodeAt(at + 3) ^ more
+  return (a | b | c | d) < 0x80 ? a | (b << 7) | (c << 14) | (d << 21) : -1
 }
 
 /** Estimated memory, in bytes, of a version packed as a string of this length. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { keyOfText, keyspaceId, timestamp } from '../../src/base/ids.ts'
 import type { Command, WriteOperation } from '../../src/shard/messages/command.ts'
+import { encodeContext } from '../../src/versions/context.ts'
 import { offlineBaseOf } from '../../src/versions/offline-base.ts'
 import type { OfflineWrite } from '../../src/versions/offline-write.ts'
 import {
@@ -87,6 +88,18 @@ describe('a receipt in a shard', () => {
     assert.deepEqual([rows(), shard.value('k')], [[], '1'])
   })
 
+  it('refuses with messages that are stored, and so never change', () => {
+    const messageOf = (operation: WriteOperation): string | false => {
+      const reply = shard.one(write(nextId(), operation))
+      return reply.kind === 'rejected' && reply.rejection.message
+    }
+    assert.deepEqual([edit({ since: 1 }), edit(), edit()].map(messageOf), [
+      'key "k": its edits are over 90 days old, and an earlier commit may have stored them',
+      false,
+      'key "k": an earlier commit has stored one of its edits',
+    ])
+  })
+
   it('outlasts an edit whose time came from a clock that is ahead', () => {
     const since = shard.now + SECOND / 5
     const once = edit({ since })
@@ -111,6 +124,23 @@ describe('a receipt in a shard', () => {
     shard.one(commit(id, preparedAt + DAY))
     shard.now = preparedAt + 91 * DAY
     assert.equal(run(once), 'ALREADY_STORED')
+  })
+
+  it('is not left by a conflict, which is explained even with the greatest counter', () => {
+    run(put('k', int(1)))
+    const clock = { actors: ['ada'], counters: [Number.MAX_SAFE_INTEGER], dropped: 0 }
+    const seen = {
+      incarnation: shard.machine.descriptor.incarnation,
+      timestamp: timestamp(shard.now),
+      clock,
+    }
+    const forged = edit(
+      {},
+      { context: encodeContext(KEYSPACE, keyOfText('k'), seen), policy: 'abort' },
+    )
+    assert.equal(run(forged), 'POLICY_ABORT')
+    shard.restart()
+    assert.equal(run(edit()), 'APPLIED')
   })
 
   it('is prepared only for a commit before the value that was edited expires', () => {

@@ -139,7 +139,8 @@ export class EntryContext {
     const rules = this.rules(keyspace)
     if (rules === undefined) return unknownKeyspace(keyspace)
     const { state } = this
-    const keyBytes = keyBytesIn(keyspace, this.batch.limits.keyBytes)
+    let { keyBytes } = this.batch.limits
+    if (key.length > keyBytes) keyBytes = keyBytesIn(keyspace, keyBytes)
     // A key from before the limit was lowered may be cached on some replicas only.
     const entry = key.length <= keyBytes ? state.heads.get(keyspace, key) : undefined
     const { range } = state.descriptor

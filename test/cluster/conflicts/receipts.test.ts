@@ -233,6 +233,11 @@ describe('a receipt', () => {
     assert.equal(await resultOf(add('k', { keyspace: 'new' })), 'APPLIED')
   })
 
+  it('is not named so often by one request that a shard runs out of memory', async () => {
+    const edits = Array.from({ length: 20_000 }, (_, i) => [`w${i}`, 1, 1] as const)
+    assert.equal(await resultOf(add('k'.repeat(4_000), { edits })), 'TXN_TOO_LARGE')
+  })
+
   it('is not left by a write that is malformed', async () => {
     const good = operationOf(add('bad', { value: { a: 1 }, base: { a: 2 } })).put!
     const splice = good.offline!.baseSplice!

@@ -111,4 +111,24 @@ describe('golden bytes of commands', () => {
       assert.deepEqual(decodeCommand(Buffer.from(bytes, 'hex')), command)
     })
   }
+
+  it('an offline write keeps its encoding and decodes from it', () => {
+    const offline = {
+      edits: [{ writer: 'w'.repeat(16), first: 1, last: 2 }],
+      date: 3,
+      since: 4,
+      start: 'deleted',
+      relative: true,
+      ownAt: 5,
+      createdBy: 6,
+      tests: [],
+      baseSplice: { header: Buffer.of(7), keepStart: 8, middle: Buffer.of(9), keepEnd: 10 },
+      baseDigest: Buffer.alloc(8, 11),
+    } as const
+    const command = { kind: 'write', ...identity, write: { ...put, offline } } as const
+    const part = `1307010304050601${'77'.repeat(16)}01020001070801090a${'0b'.repeat(8)}`
+    const bytes = `00016303ac020203616e6e${part}0001016b08010176`
+    assert.equal(encodeCommand(command).toString('hex'), bytes)
+    assert.deepEqual(decodeCommand(Buffer.from(bytes, 'hex')), command)
+  })
 })

@@ -132,8 +132,7 @@ export class ClusterState implements RequestContext {
 
   /** The keyspace's name, for messages; empty if it was dropped. */
   keyspaceName(id: KeyspaceId): string {
-    for (const keyspace of this.view.keyspaces())
-      if (keyspace.id === ownerOf(id)) return keyspace.name
+    for (const keyspace of this.view.keyspaces()) if (keyspace.id === id) return keyspace.name
     return ''
   }
 

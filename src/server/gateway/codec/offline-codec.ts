@@ -14,8 +14,9 @@ import { isWellFormedValue } from '../../../versions/value-codec.ts'
 import type { Value } from '../../../versions/value.ts'
 import type { VersionedContext } from './list-codec.ts'
 
-/** The keys of all receipts of a request, in bytes. A short request could name a gigabyte. */
+/** The memory for the receipts of a request, and that of one besides its key, in bytes. */
 const RECEIPT_BYTES_MAX = 64 << 20
+const RECEIPT_BYTES = 512
 
 /** @throws RingKvError UNIMPLEMENTED, INVALID_ARGUMENT */
 export function withOffline<Write extends OperationOf<'put' | 'delete'>>(
@@ -62,10 +63,10 @@ export function checkOfflineWrites(operations: readonly TransactOperation[]): vo
     if (wasOffline !== undefined && (wasOffline || isOffline))
       throw invalid(`key "${keyText(key)}": an offline write must be the only write of its key`)
     written.set(`${keyspace}/${key}`, isOffline)
-    if (isOffline) bytes += operation.offline.edits.length * (WRITER_BYTES + key.length)
+    if (isOffline) bytes += operation.offline.edits.length * (RECEIPT_BYTES + key.length)
   }
   if (bytes <= RECEIPT_BYTES_MAX) return
-  const message = `the receipts would have ${bytes} bytes, more than ${RECEIPT_BYTES_MAX}`
+  const message = `the receipts would take ${bytes} bytes, more than ${RECEIPT_BYTES_MAX}`
   throw new RingKvError('TXN_TOO_LARGE', `${message}: commit fewer keys at once`)
 }
 

@@ -1,6 +1,7 @@
 /** Describes a node's replicas for the diagnostics calls: progress, locks and recent conflicts. */
 import { operationKey, type NodeId } from '../../../base/ids.ts'
 import { SHARDS_PER_SLICE, type Sliced } from '../../../base/sliced.ts'
+import { isCompanion } from '../../../model/receipts.ts'
 import { tokenOf } from '../../../model/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { rangeContains, replicaOn } from '../../../shard/descriptor.ts'
@@ -21,7 +22,9 @@ export function replicaReport(
   const role = isLearner ? 'learner' : raft.role.replace('pre-', '')
   const held = [...machine.locks.entries()]
   held.sort((a, b) => a.holder.prepareTimestamp - b.holder.prepareTimestamp)
-  const locks = held.slice(0, LOCKS_MAX).map(({ holder, footprint: { writes, reads, ranges } }) => {
+  const locks = held.slice(0, LOCKS_MAX).map(({ holder, footprint }) => {
+    const { reads, ranges } = footprint
+    const writes = footprint.writes.filter(({ keyspace }) => !isCompanion(keyspace))
     const first = writes[0] ?? reads[0]
     return {
       transaction: operationKey(holder.id),
