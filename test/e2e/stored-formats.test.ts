@@ -132,7 +132,8 @@ describe('stored data of earlier releases', () => {
       assert.deepEqual(await keysOf({ keyspace, order: 'key', pageRows: 50 }), sorted)
       assert.deepEqual(await keysOf({ keyspace, reverse: true }), sorted.toReversed())
       const few = all.filter((key) => key.startsWith('l'))
-      assert.deepEqual(await keysOf({ keyspace, prefix: 'l' }), few)
+      assert.deepEqual(await keysOf({ keyspace, prefix: 'l', order: 'ring' }), few)
+      assert.deepEqual(await keysOf({ keyspace, prefix: 'l' }), few.toSorted())
     }
   }
 

@@ -111,7 +111,7 @@ export const ACCESS_GROUP: MutantGroup = {
       name: 'resolve-ignores-the-user',
       rule: 'Resolve looks up an operation id under the calling user',
       where: 'src/server/gateway/txn/transactions.ts',
-      find: 'context.storedId(from, decodeOperationId(body.id, from.client))',
+      find: 'context.storedId(from, decodeOperationId(body.id, from.client), body.user)',
       put: 'decodeOperationId(body.id, from.client)',
       caughtBy: { tests: [IDS] },
     },

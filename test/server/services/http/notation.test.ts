@@ -58,13 +58,13 @@ describe('JSON in requests to the HTTP API', () => {
     )
   })
 
-  it('differs from kvctl only in refusing a repeated tag', () => {
-    for (const [text, value] of [
-      ['{"int":"1","int":"2"}', 2n],
-      ['[{"bytes":"","bytes":"AA=="}]', [Uint8Array.of(0)]],
-      ['{"json":1,"json":{}}', {}],
-    ] as const) {
-      assert.deepEqual(kvctl.valueOfJson(text), value)
+  it('agrees with kvctl on repeated tags and on unusual spellings', () => {
+    for (const text of [
+      '{"int":"1","int":"2"}',
+      '[{"bytes":"","bytes":"AA=="}]',
+      '{"json":1,"json":{}}',
+    ]) {
+      assert.throws(() => kvctl.valueOfJson(text), /occurs twice/)
       assert.throws(() => valueOf(text), /occurs twice/)
     }
     for (const [text, value] of [
