@@ -1,6 +1,7 @@
 /**
  * The law that whatever fills up also drains: once the clients are gone and the retention has
- * passed, a node holds no request, lock or outcome, and its engine only what its live keys need.
+ * passed, a node holds no request, lock or outcome, and its engine only what its live keys and
+ * receipts need.
  */
 import { Deadlines } from '../../src/base/deadlines.ts'
 import { FairQueue } from '../../src/flow/fair-queue.ts'
@@ -8,6 +9,7 @@ import { NEVER, type Timestamp } from '../../src/base/ids.ts'
 import { LazyMap, LazySet } from '../../src/base/lazy-map.ts'
 import { OperationMap } from '../../src/base/operation-map.ts'
 import { WaitQueue } from '../../src/flow/wait-queue.ts'
+import { ownerOf as keyspaceOf } from '../../src/model/receipts.ts'
 import { BasePool } from '../../src/server/flow/memory/pool.ts'
 import { ForwardHandler } from '../../src/server/common/routing/forward-handler.ts'
 import { LeaderSearches } from '../../src/server/common/routing/leader-search.ts'
@@ -188,7 +190,8 @@ export async function leftInEngine(
     const machine = machines.find(({ segment, descriptor }) => {
       return segment === key.readUInt32BE(1) && rangeContains(descriptor.range, token)
     })
-    if (machine === undefined || node.cluster.view.keyspace(keyspace) === undefined) continue
+    if (machine === undefined || node.cluster.view.keyspace(keyspaceOf(keyspace)) === undefined)
+      continue
     const large = targetOf(key, value)?.key
     const whole = large ? joined(value, values.get(large.toString('latin1'))!) : value
     const version = decodeHead(whole, machine.descriptor.incarnation)
