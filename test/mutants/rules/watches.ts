@@ -154,7 +154,7 @@ export const WATCHES_GROUP: MutantGroup = {
       where: 'src/server/store/replica/watch/shard-watcher.ts',
       find: '    if (this.position !== undefined) return\n',
       put: '',
-      caughtBy: { tests: [WATCHER], sim: { workloads: ['watch'] } },
+      caughtBy: { tests: [WATCHER] },
     },
     {
       name: 'seam-between-history-and-live',

@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict'
 import type { SeededRandom } from '../../../src/base/random.ts'
-import type { SyncedWatchEvent } from '../../../src/client/api/reads/watch.ts'
+import type { SyncedWatchEvent, WatchChange } from '../../../src/client/api/reads/watch.ts'
 import { ClientCrashed } from '../client-process.ts'
 import { exponential } from '../faults.ts'
 import type { World } from '../world.ts'
@@ -32,6 +32,7 @@ class Mirror {
   private syncedAt = 0
   private readonly rows = new Map<string, number>()
   private readonly changes = new Set<string>()
+  private readonly versions: WatchChange[] = []
   /** Of the values that the mirror has. */
   private readonly expiries = new Map<string, number>()
 
@@ -62,12 +63,17 @@ class Mirror {
     if (event.type === 'progress') {
       for (const [key, expiry] of expiries)
         assert(expiry === 0 || expiry > event.resolved, `a mirror kept ${key} beyond ${expiry}`)
-    } else if (event.type === 'put') expiries.set(event.key, event.expiry)
-    else if (event.type === 'delete') {
-      const { key, timestamp, expired } = event
-      const isRight = !expired || !expiries.has(key) || expiries.get(key) === timestamp
-      assert(isRight, `a mirror lost ${key} at ${timestamp}`)
-      expiries.delete(key)
+    } else if (event.type !== 'synced') {
+      const { key, timestamp, expiry } = event
+      if (event.type === 'put') expiries.set(key, expiry)
+      else expiries.delete(key)
+      if (!event.expired) this.versions.push(event)
+      else {
+        // Not the mirror's current value: after a resume, an expiry may be repeated like any event.
+        const earlier = this.versions.filter((it) => it.key === key && it.timestamp <= timestamp)
+        const last = earlier.sort((a, b) => a.timestamp - b.timestamp).at(-1)
+        assert.equal(last?.expiry, timestamp, `a mirror lost ${key} at ${timestamp}`)
+      }
     }
   }
 
