@@ -1,8 +1,11 @@
 /** The ledger of offline edits on real processes, also starting from the SDK of release 0.15.0. */
 import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { SeededRandom } from '../../src/base/random.ts'
-import { OfflineSession, type RingKvClient } from '../../src/client/index.ts'
+import { isConflict, OfflineSession, type RingKvClient } from '../../src/client/index.ts'
 import type * as Sdk from '../../src/client/index.ts'
 import { Ledger, type Environment } from '../cluster/conflicts/offline-ledger.ts'
 import { olderBuild } from './harness/older-build.ts'
@@ -74,6 +77,39 @@ describe('offline edits on three real nodes', () => {
     } finally {
       await Promise.all(clients.map((kv) => kv.close()))
       older.remove()
+    }
+  })
+
+  it('each count once in another cluster, into which a backup was restored', async () => {
+    const [van] = environment.devices as [RingKvClient]
+    const repository = mkdtempSync(join(tmpdir(), 'ringkv-offline-'))
+    const restored = await Cluster.start({ nodes: 1, shards: 1 })
+    try {
+      await van.put('visit', { state: 'planned', parts: 0 })
+      const session = van.offlineSession()
+      await session.fetch(van, ['visit'])
+      session.patch('visit', [{ op: 'increment', path: '/parts', value: 1 }])
+      // The backup has this edit and its receipt, but the session does not know.
+      await OfflineSession.import(session.export()).commit(van)
+      session.patch('visit', [{ op: 'increment', path: '/parts', value: 10 }])
+      await van.put('note', 'old')
+      await session.fetch(van, ['note'])
+      session.put('note', 'new')
+      await van.mergePatch('visit', { state: 'confirmed' })
+      assert.equal((await cluster.kvctl(['backup', 'create', repository])).exit.code, 0)
+      assert.equal((await restored.kvctl(['restore', repository, '--replace'])).exit.code, 0)
+      const kv = await restored.connect({ actor: session.actor })
+      await assert.rejects(session.commit(kv), { code: 'WRONG_CLUSTER', message: /rebind/ })
+      session.rebind(kv)
+      const error = await session.commit(kv).catch((failure: unknown) => failure)
+      assert.ok(isConflict(error))
+      await session.redo(kv, error.details.conflicts)
+      await session.commit(kv)
+      assert.deepEqual(await kv.getJson('visit'), { state: 'confirmed', parts: 11 })
+      assert.equal(await kv.getString('note'), 'new')
+    } finally {
+      await restored.destroy()
+      rmSync(repository, { recursive: true })
     }
   })
 })

@@ -138,17 +138,23 @@ describe('stored data of earlier releases', () => {
   }
 
   async function assertSavedStateWorks(client: RingKvClient): Promise<void> {
-    const { context, watchToken, offlineSession } = manifest.saved
+    const { context, watchToken } = manifest.saved
     const options = { context: Buffer.from(context, 'base64'), merge: { '': 'counter' } } as const
     const merged = await client.put('counter', 110n, options)
     assert.equal(merged.outcome, 'MERGED')
     assert.equal(await client.getInt('counter'), 116n)
-    await OfflineSession.import(offlineSession).commit(client)
-    assert.deepEqual(await client.getList('list'), ['candles', 'milk', 2n, 'flour'])
     const from = Buffer.from(watchToken, 'base64')
     for await (const event of client.watch({ prefix: 'watched:', from })) {
       if (event.type === 'put' && event.value === 'after the token') break
     }
+  }
+
+  /** An offline commit needs the upgrade to be finalized. */
+  async function assertExportCommits(client: RingKvClient): Promise<void> {
+    await kvctl('cluster', 'finalize')
+    const session = OfflineSession.import(manifest.saved.offlineSession)
+    await eventually('the node knows the cluster version', () => session.commit(client))
+    assert.deepEqual(await client.getList('list'), ['candles', 'milk', 2n, 'flour'])
   }
 
   for (let format = 1; format <= RELEASE.supported.newest; format++) {
@@ -170,6 +176,7 @@ describe('stored data of earlier releases', () => {
         if (ending === 'killed') await assertKeyIndex(client)
         if (format >= 14) await assertPausedReplacement(kvctl)
         if (format >= 14 && ending === 'stopped') await assertReplacementEnds(kvctl)
+        await assertExportCommits(client)
       })
     }
   }

@@ -450,6 +450,8 @@ describe('an offline session', () => {
       (await sdk.errorOf(edits.commit(home))).message,
       /has actor "home": connect with actor/,
     )
+    for (const options of [{ keys: 'n' }, { keys: null }, { keyspace: 'default' }])
+      assert.equal((await sdk.errorOf(edits.commit(line, options))).code, 'INVALID_ARGUMENT')
     assert.throws(() => edits.increment('other'), /was not fetched/)
     assert.throws(() => edits.listAppend('n', ['a']), { code: 'TYPE_MISMATCH' })
     assert.throws(() => edits.increment('n', 2n ** 63n - 1n), { code: 'OVERFLOW' })

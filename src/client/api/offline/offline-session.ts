@@ -489,7 +489,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     if (keys === undefined && options.keyspace !== undefined)
       throw invalid('the option keyspace of commit is that of its keys: pass keys too, or omit it')
     this.checkActor(kv)
-    const names = this.namesFor(kv, keys ?? [], options)
+    const names = this.namesFor(kv, keys === undefined ? [] : keys, options)
     return this.turns.run(kv.core, options, async (left) => {
       const states = this.edited(keys === undefined ? this.keys.keys() : names.map(idOf))
       if (states.some((state) => state.options.lacksKeyspace)) this.checkKeyspace(kv)
