@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
+import { OneShotReservations } from '../../../../src/server/gateway/txn/one-shot-reservations.ts'
 import { TransactionCall } from '../../../../src/server/gateway/txn/transaction-call.ts'
 import { keysOfShards, RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 
@@ -9,10 +10,10 @@ describe('a burst of cross-shard one-shot transactions', () => {
   it('runs at most 128 at once on a gateway, and commits them all', async () => {
     const cluster = await RigCluster.started({ nodes: 1, seed: 4, settings: { initialShards: 2 } })
     const client = cluster.client(1)
-    const started = sinon.spy(TransactionCall.prototype, 'resume')
+    const started = sinon.spy(OneShotReservations.prototype, 'start')
     let mostRunning = 0
     const succeed = sinon.stub(TransactionCall.prototype, 'succeed').callsFake(function (outcome) {
-      mostRunning = Math.max(mostRunning, new Set(started.thisValues).size - succeed.callCount + 1)
+      mostRunning = Math.max(mostRunning, started.callCount - succeed.callCount + 1)
       succeed.wrappedMethod.call(this, outcome)
     })
     const burst = Array.from({ length: 300 }, (_, at) => {

@@ -17,6 +17,7 @@ const SETTINGS = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
 
 const CERTIFICATE = {
   subject: { CN: 'admin' },
+  valid_from: 'Jan 1 2020',
   valid_to: 'Jan 1 2100',
   serialNumber: '01',
   raw: Buffer.from('30023000', 'hex'),
