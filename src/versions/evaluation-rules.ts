@@ -76,7 +76,7 @@ const INTRODUCED_BY = {
   checksAmbiguity: FEATURES.intendedMerges,
   /** Equal changes of a document that may be two events conflict. Before: they count once. */
   separatesEqualChanges: FEATURES.intendedMerges,
-  /** A merge rule with `*` never hides a more specific one. Before: the first match applies. */
+  /** A merge rule never hides a more specific one. Before: the first match applies. */
   ordersRules: FEATURES.intendedMerges,
   /** A merged put without an expiry keeps one that it has not seen. */
   keepsUnseenExpiry: FEATURES.intendedMerges,

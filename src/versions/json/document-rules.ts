@@ -6,10 +6,10 @@
 import { identify, mergeOrder } from './merge-arrays.ts'
 import { greaterOf } from './merge-rules.ts'
 import type { JsonNode } from './node.ts'
-import { inMatchingOrder } from './rules.ts'
+import { inMatchingOrder, isMoreSpecific } from './rules.ts'
 import { withoutExponents } from './text.ts'
 
-export const DOCUMENT_RULES = { areEqualNumbers, greaterOf, identify, inMatchingOrder, mergeOrder }
+export const DOCUMENT_RULES = { areEqualNumbers, greaterOf, identify, inMatchingOrder, isMoreSpecific, mergeOrder }
 
 /** Two canonical texts can denote one number, if one has an exponent. */
 function areEqualNumbers(a: JsonNode, b: JsonNode): boolean {

@@ -31,11 +31,10 @@ export class InnerRules {
     return new InnerRules(rules, this.depth, this.budget)
   }
 
-  /** Those that `outer` must not override: the rules listed before it, and all counters. */
-  above(outer: PathRule, all: readonly PathRule[]): InnerRules {
-    const earlier = all.slice(0, all.indexOf(outer))
+  /** Those that `outer` must not override: all counters, and the rules that precede it. */
+  above(outer: PathRule, precedes: (rule: PathRule) => boolean): InnerRules {
     const binds = (rule: PathRule): boolean =>
-      rule.kind !== outer.kind && (rule.kind === 'counter' || earlier.includes(rule))
+      rule.kind !== outer.kind && (rule.kind === 'counter' || precedes(rule))
     return new InnerRules(this.rules.filter(binds), this.depth, this.budget)
   }
 

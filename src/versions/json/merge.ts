@@ -171,7 +171,11 @@ class DocumentMerge {
 
   private byRule(rule: PathRule, sides: Changed): string | undefined {
     const [base, theirs, mine] = sides
-    const binding = this.innerRules().above(rule, this.matching)
+    const earlier = this.matching.slice(0, this.matching.indexOf(rule))
+    const binding = this.innerRules().above(
+      rule,
+      (other) => earlier.includes(other) || this.documentRules.isMoreSpecific(other, rule),
+    )
     const inner = theirs.text === mine.text ? binding.additive() : binding
     switch (rule.kind) {
       case 'counter': {

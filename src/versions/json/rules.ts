@@ -66,23 +66,26 @@ export function checkRulesFit(type: Value['type'] | undefined, rules: readonly P
 }
 
 /**
- * Moves each rule before the first that would hide it with a `*`, such as `/*` for `/votes` or
- * `/stats/votes`. The others keep their order.
+ * Moves each rule before the first that would hide it with a `*`, such as `/*` for `/votes`. The
+ * others keep their order.
  */
 export function inMatchingOrder(rules: readonly PathRule[]): readonly PathRule[] {
   const ordered: PathRule[] = []
   for (const rule of rules) {
-    const at = ordered.findIndex(({ path }) => hides(path, rule.path))
+    const at = ordered.findIndex(
+      (other) => other.path.length === rule.path.length && isMoreSpecific(rule, other),
+    )
     ordered.splice(at < 0 ? ordered.length : at, 0, rule)
   }
   return ordered
 }
 
-function hides(general: readonly string[], specific: readonly string[]): boolean {
+/** Whether a rule applies only to some fields of `other`, or to fields inside them. */
+export function isMoreSpecific({ path }: PathRule, other: PathRule): boolean {
   return (
-    general.length <= specific.length &&
-    general.every((step, at) => step === '*' || step === specific[at]) &&
-    general.some((step, at) => step !== specific[at])
+    other.path.length <= path.length &&
+    other.path.every((step, at) => step === '*' || step === path[at]) &&
+    path.some((step, at) => step !== other.path[at])
   )
 }
 

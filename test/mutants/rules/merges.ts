@@ -88,6 +88,14 @@ export const MERGES: MutantGroup = {
       caughtBy: { tests: [PATHS] },
     },
     {
+      name: 'outer-rule-hides-inner',
+      rule: 'a rule for a value does not hide a later one for a field inside it',
+      where: 'src/versions/json/merge.ts',
+      find: 'this.documentRules.isMoreSpecific(other, rule)',
+      put: 'false',
+      caughtBy: { tests: ['test/versions/json/merge-rules.test.ts'] },
+    },
+    {
       name: 'merge-erases-expiry',
       rule: 'a merged put keeps an expiry that it has not seen',
       where: 'src/versions/evaluate.ts',
