@@ -31,6 +31,10 @@ function dated(input: WriteInput, explanation: ConflictExplanation): ConflictExp
     ends.push(base.expiry)
     if (isDeleted || explanation.recreatedAt !== undefined) ends.push(baseSupersededAt)
   }
+  // An offline write brings its own base, and a rejected value may be an edit of a collected one.
+  const createdAt = current?.recreatedAt ?? 0
+  const readAt = (explanation.base?.value && explanation.base.timestamp) || Infinity
+  if (readAt < createdAt || explanation.recreatedAt !== undefined) ends.push(createdAt)
   const endsAt = Math.min(...ends.map((end) => end || Infinity))
   return endsAt === Infinity ? explanation : { ...explanation, endsAt }
 }

@@ -76,6 +76,35 @@ describe('a record in the conflict log', () => {
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
   })
 
+  it('of a late edit of a deleted value ends, although the key has a new one', async () => {
+    await start()
+    const keys = ['offline', 'lww', 'online']
+    for (const key of keys) await run(kv.put(key, { SECRET }))
+    const { context } = (await run(kv.get('online')))!
+    const sessions = (['auto', 'lww'] as const).map((onConflict, at) => {
+      const session = kv.offlineSession({ wallMicros: () => cluster.time.nowMs * 1000 })
+      return { session, onConflict, key: keys[at]! }
+    })
+    for (const { session, onConflict, key } of sessions) {
+      await run(session.fetch(kv, [key]))
+      session.put(key, { SECRET, note: 'late' }, { onConflict })
+    }
+    await cluster.time.pass(1000)
+    for (const key of keys) await run(kv.delete(key))
+    await cluster.time.pass(RETENTION_MS - 5000)
+    for (const key of keys) await run(kv.put(key, { other: 'customer' }))
+    // History no longer has the base.
+    await cluster.time.pass(5000 + COLLECTED_MS)
+    await sdk.conflictsOf(sessions[0]!.session.commit(kv))
+    await run(sessions[1]!.session.commit(kv))
+    await sdk.conflictsOf(kv.put('online', { SECRET, note: 'late' }, { context }))
+    for (const key of keys) assert.equal(await logged(key), 1, key)
+
+    await cluster.time.pass(RETENTION_MS + COLLECTED_MS)
+    for (const key of keys) assert.equal(await logged(key), 0, key)
+    assert.equal(await nodesWith(SECRET), 0)
+  })
+
   it('stays while its key lives, also after restarts, and ends when it no longer does', async () => {
     await start()
     const ENDINGS: Record<string, (key: string) => Promise<unknown>> = {

@@ -71,6 +71,14 @@ export const CONFLICTS: MutantGroup = {
       caughtBy: { tests: [RETENTION] },
     },
     {
+      name: 'conflict-keeps-deleted-base',
+      rule: 'a record of an edit of a deleted value ends, although its key has a new value',
+      where: 'src/versions/record-end.ts',
+      find: 'ends.push(createdAt)',
+      put: 'ends.push(0)',
+      caughtBy: { tests: [RETENTION] },
+    },
+    {
       name: 'duplicate-applied-again',
       rule: 'an edit whose dot the key already has is reported as applied, and has no effect',
       where: 'src/versions/compare.ts',
