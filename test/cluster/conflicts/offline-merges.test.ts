@@ -186,6 +186,19 @@ describe('an offline patch', () => {
     })
   }
 
+  it('keeps its rule for a field when a later edit has a wildcard', async () => {
+    const session = await fetched({ votes: 0, best: 0, note: '' })
+    session.mergePatch(
+      key,
+      { votes: 1, best: 2 },
+      { merge: { '/votes': 'counter', '/best': 'lww' } },
+    )
+    await run(office.mergePatch(key, { votes: 1, best: 9 }))
+    session.mergePatch(key, { note: 'x' }, { merge: { '/*': 'lww', '/best': 'max' } })
+    await run(session.commit(van))
+    assert.deepEqual(await stored(), { votes: 2, best: 9, note: 'x' })
+  })
+
   it('is not held to a test of its own earlier edit', async () => {
     const session = await fetched({ state: 'new' })
     session.mergePatch(key, { state: 'taken' })

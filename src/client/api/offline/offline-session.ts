@@ -17,7 +17,6 @@ import { keyText } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
 import type { Random } from '../../../base/random.ts'
 import { WRITER_BYTES } from '../../../model/receipts.ts'
-import { coversPointer } from '../../../model/rule-order.ts'
 import { actorProblem } from '../../../versions/actor.ts'
 import { hasPassed } from '../../../versions/expiry.ts'
 import type { Value as TypedValue } from '../../../versions/value.ts'
@@ -580,7 +579,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     const lacksKeyspace = (!this.hasKeyspace && given.keyspace === undefined) || undefined
     const options = {
       onConflict: given.onConflict ?? state.options.onConflict,
-      merge: combinedRules(merge, state.options.merge),
+      // The later rules come first, and replace those for the same path.
+      merge: merge ? { ...merge, ...state.options.merge, ...merge } : state.options.merge,
       lacksKeyspace: lacksKeyspace ?? state.options.lacksKeyspace,
     }
     // Together with those of earlier edits, the rules may exceed the limit of a write.
@@ -683,15 +683,6 @@ function checkedMerge({ onConflict, merge }: KeyState['options']): MergeRules | 
   if (onConflict !== undefined) encodePolicy(onConflict)
   if (merge !== undefined) encodeRules(merge)
   return merge && { ...merge }
-}
-
-/** The later rules replace those that they cover. */
-function combinedRules(later?: MergeRules, earlier?: MergeRules): MergeRules | undefined {
-  if (later === undefined) return earlier
-  const kept = Object.entries(earlier ?? {}).filter(
-    ([path]) => !Object.keys(later).some((each) => coversPointer(each, path)),
-  )
-  return { ...later, ...Object.fromEntries(kept) }
 }
 
 /** The error of a commit, with the advice that applies to a session. */
