@@ -202,10 +202,13 @@ export class ConflictLog {
   }
 
   /**
-   * Creates the log of the right-hand shard of a split, with copies of all rows.
+   * Creates the log of the right-hand shard of a split, with copies of all rows. This shard
+   * no longer sees the deletions of the keys that move, so its records are examined again.
    * @param rows this log's rows, as returned by `allRows`
    */
   copyFor(shard: ShardId, rows: readonly Row[]): ConflictLog {
+    for (const place of this.places) place.isExamined = false
+    this.knownDues = undefined
     const copy = new ConflictLog(this.segment, shard)
     for (const { key, value } of rows) {
       const row = { key: underShard(key, shard), value }

@@ -9,7 +9,14 @@ import type { JsonNode } from './node.ts'
 import { inMatchingOrder, isMoreSpecific } from './rules.ts'
 import { withoutExponents } from './text.ts'
 
-export const DOCUMENT_RULES = { areEqualNumbers, greaterOf, identify, inMatchingOrder, isMoreSpecific, mergeOrder }
+export const DOCUMENT_RULES = {
+  areEqualNumbers,
+  greaterOf,
+  identify,
+  inMatchingOrder,
+  isMoreSpecific,
+  mergeOrder,
+}
 
 /** Two canonical texts can denote one number, if one has an exponent. */
 function areEqualNumbers(a: JsonNode, b: JsonNode): boolean {

@@ -6,6 +6,7 @@ import type { PlacementCommand } from '../../../src/placement/commands/command.t
 import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
+import { splitShard } from '../rig/split-shard.ts'
 
 const RETENTION_MS = 30_000
 /** The GC point lags by a safety margin and one step. */
@@ -144,6 +145,23 @@ describe('a record in the conflict log', () => {
     for (const { node } of cluster.running)
       for (const { machine } of node.store.replicas())
         assert([...machine.conflictsDue.values()].every((due) => due === Infinity))
+  })
+
+  it('that has outlived the retention ends on both sides of a later split', async () => {
+    await start()
+    const keys = Array.from({ length: 24 }, (_, at) => `customer:${at}`)
+    for (const key of keys) {
+      await run(kv.put(key, 'first'))
+      await reject(key, SECRET)
+    }
+    await cluster.time.pass(RETENTION_MS + COLLECTED_MS)
+    await splitShard(cluster, cluster.shards[0]!)
+    await cluster.time.pass(COLLECTED_MS)
+    for (const key of keys) assert.equal(await logged(key), 1, key)
+
+    await run(kv.deletePrefix('customer:'))
+    await cluster.time.pass(RETENTION_MS + COLLECTED_MS)
+    assert.equal(await nodesWith(SECRET), 0)
   })
 
   it('lasts for the retention of its own keyspace, and ends when that is dropped', async () => {

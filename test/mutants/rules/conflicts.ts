@@ -79,6 +79,14 @@ export const CONFLICTS: MutantGroup = {
       caughtBy: { tests: [RETENTION] },
     },
     {
+      name: 'conflict-survives-split',
+      rule: 'a shard drops the old records of the keys that a split has moved',
+      where: 'src/shard/state/conflict-log.ts',
+      find: 'place.isExamined = false',
+      put: 'place.isExamined ||= false',
+      caughtBy: { tests: [RETENTION] },
+    },
+    {
       name: 'duplicate-applied-again',
       rule: 'an edit whose dot the key already has is reported as applied, and has no effect',
       where: 'src/versions/compare.ts',
