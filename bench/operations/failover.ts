@@ -40,6 +40,8 @@ const WARM_UP_MS = 2_000
 const FAULT_MS = 4_000
 /** Transfers in flight. Each has two accounts of its own. */
 const TRANSFERS = 8
+/** The least time between two transfers of an account. An overloaded node fails over later. */
+const TRANSFER_MS = 20
 /** Election timeouts are random, so the medians of a few rounds differ by up to this factor. */
 const NOISE = 1.25
 
@@ -63,7 +65,8 @@ function startTransfers(address: string, [from = [], to = []]: readonly string[]
   const gateway = new GatewayPuts(address)
   let isOver = false
   const run = async (lane: number): Promise<void> => {
-    while (!isOver) await gateway.transfer(from[lane]!, to[lane]!)
+    while (!isOver)
+      await Promise.all([gateway.transfer(from[lane]!, to[lane]!), pause(TRANSFER_MS)])
   }
   for (const lane of from.keys())
     run(lane).catch((error: unknown) => isOver || console.log(String(error)))
@@ -153,7 +156,7 @@ if (publish) {
       `${nodes} nodes`,
       shardsText(keys.length),
       `${nodes} clients with 100 puts a second each`,
-      ...(keys.length > 1 ? [`${TRANSFERS} transfers in flight`] : []),
+      ...(keys.length > 1 ? [`up to ${(TRANSFERS * 1000) / TRANSFER_MS} transfers a second`] : []),
       `${rounds} rounds`,
     ),
     table(['fault', 'median outage, ms', 'longest, ms'], rows),
