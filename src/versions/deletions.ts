@@ -111,7 +111,8 @@ export function recreationMissed(
   const { value, recreatedAt = 0 } = input.current!
   if (input.policy === 'lww' || value === undefined) return undefined
   // History would show a later deletion. An earlier time may be only a bound (successor.ts).
-  if (base !== undefined && recreatedAt <= input.gcPoint) return undefined
+  if (base !== undefined && recreatedAt <= input.gcPoint && input.evaluation.datesCreations)
+    return undefined
   const sawValue = base ? base.value !== undefined : context.timestamp > 0 && !context.isAbsent
   return sawValue && recreatedAt > context.timestamp ? recreatedAt : undefined
 }

@@ -37,7 +37,7 @@ export const commit: CommandDefinition<Commit> = {
 }
 
 function* applyCommit(context: EntryContext, command: Commit): Steps<CommandReply> {
-  const { state, index, writeTimestamp } = context
+  const { state, index, writeTimestamp, evaluation } = context
   const { id, at } = command
   // Advance this even if nothing is prepared here: another participant may already have served
   // reads at `at`.
@@ -61,7 +61,10 @@ function* applyCommit(context: EntryContext, command: Commit): Steps<CommandRepl
     assert(entry !== undefined, () => `head of ${keyText(intent.key)} was not fetched`)
     const before = entry.timestamp ?? 0
     assert(before < at, () => `commit timestamp ${at} is not above the head's timestamp ${before}`)
-    return { entry, version: committedVersion(intent, at, state.incarnation) }
+    const version = committedVersion(intent, at, state.incarnation)
+    // The value that a creation replaces stays in history until the GC point reaches the commit.
+    const isCreation = evaluation.datesCreations && version.recreatedAt === intent.version.timestamp
+    return { entry, version: isCreation ? { ...version, recreatedAt: at } : version }
   })
   yield* writeHeads(context, writes)
   for (const conflict of prepared.conflicts)
