@@ -2,6 +2,7 @@
  * Applies RBAC commands: changes to users, roles and token keys. Invariant: at least one user has
  * the root role, because otherwise the cluster could lock out all administrators.
  */
+import { hasFeature } from '../../base/features.ts'
 import {
   INITIAL_USER,
   ROLES_MAX,
@@ -48,7 +49,7 @@ export function changeAccess(
   }
   const next = isAdmissionChange(change)
     ? changedAdmission(rules, change)
-    : changed(rules, change, by)
+    : changed(rules, change.kind === 'import' ? knownPartOf(state, change) : change, by)
   if ('reply' in next) return next
   if (next === rules) return replyOf(rules, encryptedPacketFor(state, change))
   if (!next.users.some(({ roles }) => roles.includes(ROOT))) {
@@ -57,6 +58,12 @@ export function changeAccess(
   const access: AccessRules = { ...next, revision: rules.revision + 1 }
   updateEncryptedPackets(state, access, change)
   return { ...replyOf(access, encryptedPacketFor(state, change)), changes: { access } }
+}
+
+/** An older node passes on the users of a newer backup whole, and older members drop this field. */
+function knownPartOf({ view }: PlacementState, change: Change<'import'>): Change<'import'> {
+  if (hasFeature(view, 'droppedUsers')) return change
+  return { ...change, users: change.users.map((user) => ({ ...user, certificatesFrom: 0 })) }
 }
 
 /** Stores an encrypted packet for exactly as long as its invitation exists. */
