@@ -47,6 +47,7 @@ import { ROLLING_GROUP } from './rolling.ts'
 import { SCANS } from './scans.ts'
 import { SPLITS } from './splits.ts'
 import { OFFLINE } from './offline.ts'
+import { OLDER_ENTRIES } from './older-entries.ts'
 import { OUTCOMES_GROUP } from './outcomes.ts'
 import { SLOW_NODES } from './slow-nodes.ts'
 import { STORAGE } from './storage.ts'
@@ -110,6 +111,7 @@ export const GROUPS: readonly MutantGroup[] = [
   LARGE_SHARDS,
   CERTIFICATES_GROUP,
   VERSIONS,
+  OLDER_ENTRIES,
   ACCESS_GROUP,
   DIAGNOSTICS,
   CONSOLE_GROUP,
