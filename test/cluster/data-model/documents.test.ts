@@ -267,7 +267,7 @@ describe('documents', () => {
 
   it('are merged under the rules of all offline edits, the later ones first', async () => {
     const session = await sessionWith('rules', { n: 1, a: 1, b: { c: 1 } })
-    const merge = { '/n': 'counter', '/a': 'atomic', '/b/c': 'atomic' } as const
+    const merge = { '/n': 'counter', '/a': 'atomic', '/*/c': 'atomic' } as const
     session.patch('rules', COUNT, { merge })
     session.mergePatch('rules', { a: 5, b: { c: 5 } }, { merge: { '/a': 'max', '/b/*': 'max' } })
     const many = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`/${i}`, 'max'] as const))
