@@ -69,31 +69,12 @@ describe('the HTTP API of kvctl dev', () => {
     assert.deepEqual(masked(printed).trimEnd().split('\n'), shown.map(masked))
   })
 
-  it('gets each type of value with the Python example', async () => {
-    const values = [
-      ['text', 'hello'],
-      ['digit', '1'],
-      ['int', 1],
-      ['bytes', { bytes: 'AP8=' }],
-      ['json', { json: { a: 1 } }],
-    ] as const
-    const then = values.map(([name, value]) => ({ op: 'put', key: `typed:${name}`, value }))
-    const script = `import json, sys
-from http_client import RingKv
-kv, then = RingKv(sys.argv[2:]), json.loads(sys.argv[1])
-kv.transact({"then": then})
-print([kv.get(put["key"])[0] for put in then])`
-    const args = ['-S', '-B', '-c', script, JSON.stringify(then), ...urls]
-    const { stdout } = await run('python3', args, { cwd: join(ROOT, 'examples/python'), env })
-    assert.equal(stdout.trim(), "['hello', '1', 1, b'\\x00\\xff', {'a': 1}]")
-  })
-
   it('runs the Python example while its first node is down', async () => {
     process.kill(Number(/node 1 .* pid (\d+)/.exec(dev.stdout)![1]), 'SIGKILL')
     await dev.waitForOutput('node 1 died')
-    const { stdout } = await run('python3', ['-S', 'examples/python/http_client.py', ...urls], {
+    const { stdout } = await run('python3', ['-S', 'examples/python/cart.py', ...urls], {
       cwd: ROOT,
-      env,
+      env: { ...env, PYTHONPATH: 'clients/python', PYTHONDONTWRITEBYTECODE: '1' },
     })
     assert.deepEqual(
       [...new Set(stdout.trim().split('\n'))],

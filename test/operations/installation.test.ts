@@ -185,10 +185,14 @@ describe('installing the npm packages', () => {
       assertReadmeLinksWork(project, 'ringkv')
     })
 
-    it('contain the Python package, which the Python example finds', async () => {
-      const examples = join(project, 'node_modules/ringkv/examples/python')
-      const script = 'import http_client; print(http_client.ringkv.__version__)'
-      assert.equal(await run(examples, 'python3', '-S', '-B', '-c', script), `${VERSION}\n`)
+    it('contain the Python package with its license', async () => {
+      const sources = join(project, 'node_modules/ringkv/clients/python')
+      const script = 'import ringkv; print(ringkv.__version__)'
+      assert.equal(await run(sources, 'python3', '-S', '-B', '-c', script), `${VERSION}\n`)
+      assert.equal(
+        await run(sources, 'env', 'LC_ALL=C', 'ls'),
+        'LICENSE\nNOTICE\nREADME.md\npyproject.toml\nringkv\nsetup.cfg\n',
+      )
     })
 
     it('run the example of the README and kvd', async () => {

@@ -27,7 +27,7 @@ setuptools.dist.Distribution().get_command_class("bdist_wheel")`
 const run = promisify(execFile)
 
 describe('the Python files', () => {
-  const typed = ['clients/python/ringkv', 'examples/python/http_client.py']
+  const typed = ['clients/python/ringkv', 'examples/python/cart.py']
   for (const [title, program, ...args] of [
     ['pass ruff check', 'ruff', 'check', '--no-cache'],
     ['pass ruff format', 'ruff', 'format', '--diff', '--no-cache'],
@@ -66,10 +66,7 @@ describe('the Python package', () => {
     directory = mkdtempSync(join(tmpdir(), 'ringkv-python-'))
     checkout = join(directory, 'checkout')
     const filter = (path: string): boolean => !/\/(build|__pycache__|.*\.egg-info)$/.test(path)
-    for (const path of ['clients', 'LICENSE', 'NOTICE']) {
-      const options = { recursive: true, verbatimSymlinks: true, filter }
-      cpSync(join(ROOT, path), join(checkout, path), options)
-    }
+    cpSync(join(ROOT, 'clients'), join(checkout, 'clients'), { recursive: true, filter })
     const commit = 'git init -q && git add . && git -c user.name=test -c user.email= commit -qm a'
     await run('sh', ['-c', commit], { cwd: checkout })
     await pip('wheel', './clients/python')
@@ -81,6 +78,8 @@ describe('the Python package', () => {
   it('installs whole and without dependencies from a wheel, a directory and a git URL', async () => {
     const sources = readdirSync(join(checkout, 'clients/python/ringkv'))
     assert.ok(sources.includes('py.typed'))
+    const licenseIn = (path: string): string => readFileSync(join(path, 'LICENSE'), 'utf8')
+    assert.equal(licenseIn(join(checkout, 'clients/python')), licenseIn(ROOT))
     for (const target of [
       installed,
       await install('directory', './clients/python'),
@@ -90,6 +89,7 @@ describe('the Python package', () => {
       const metadata = readFileSync(join(target, `ringkv-${VERSION}.dist-info/METADATA`), 'utf8')
       assert.doesNotMatch(metadata, /^Requires-Dist/m)
       assert.match(metadata, /^License-File: LICENSE/m)
+      assert.match(metadata, /^License: Apache-2.0/m)
     }
   })
 
@@ -104,6 +104,10 @@ describe('the Python package', () => {
         await secure.kvctl(['user', 'add', 'ada', '--role', 'notes', '--password'], `${PASSWORD}\n`)
         const kv = await secure.cluster.connect()
         await kv.defineCollection('pages', { prefix: 'page:', indexes: { n: ['/n'] } })
+        await kv.defineCollection('events', {
+          prefix: 'event:',
+          indexes: { at: [{ path: '/at', type: 'time' }] },
+        })
         await kv.defineCollection('issues', {
           prefix: 'issue:',
           indexes: { open: ['/state', '/votes'] },
@@ -160,7 +164,7 @@ describe('the Python package', () => {
 
       it('runs the examples of the guide', () => unittest('guide_test'))
 
-      it('runs programs of earlier releases', () => unittest('earlier_releases_test'))
+      it('ends, paces and resumes watches', () => unittest('watch_test'))
 
       it('uses TLS with a certificate or a login', () => unittest('security_test'))
 

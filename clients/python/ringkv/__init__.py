@@ -11,9 +11,10 @@ A call passes through these modules:
 import pkgutil
 
 from .client import RingKv
-from .errors import ConflictError, NoResponseError, RingKvError, RingKvWarning
-from .results import Conflict, ConflictLog, History, Row, Side
+from .errors import NoResponseError, RingKvError
+from .results import Conflict, ConflictError, ConflictLog, History, Row, Side
 from .values import Key, ValueType
+from .watch import Watch
 
 __version__ = "0.16.0"
 
@@ -26,10 +27,10 @@ __all__ = [
     "NoResponseError",
     "RingKv",
     "RingKvError",
-    "RingKvWarning",
     "Row",
     "Side",
     "ValueType",
+    "Watch",
 ]
 
 # The gRPC code that protoc generates is `ringkv.v1`, which this package would otherwise hide.

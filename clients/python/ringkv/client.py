@@ -5,24 +5,26 @@ A keyword is the route's parameter of the same name, in snake case. The node val
 
 from __future__ import annotations
 
+import contextlib
 import copy
-import itertools
+import math
 import re
 import ssl
 import urllib.parse
-import warnings
+import weakref
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Literal, TypeVar
 
 from . import values
 from .connection import Headers, Request
-from .errors import RingKvWarning
+from .errors import RingKvError
 from .login import Login, Path, TlsFiles
-from .operations import TIMEOUT_S_MAX, OperationIds, Write, apply_once
+from .operations import TIMEOUT_S_MAX, OperationIds, Write, apply_once, single_id
+from .process import PerProcess
 from .results import ConflictLog, History, Row, conflict_of, row_of
 from .transport import Transport, json_request
 from .values import Json, Key, ValueType
-from .watch import changes_of, follow
+from .watch import Watch
 
 Consistency = Literal["strict", "snapshot", "stale"]
 Policy = Literal["auto", "lww", "abort", "text"]
@@ -31,6 +33,7 @@ _Client = TypeVar("_Client", bound="RingKv")
 # The default time limit of a call, with all its attempts.
 TIMEOUT_S = 30
 _PAGE_ROWS = 1000
+_TIMES = ("timestamp", "expiry")
 _READS = ("get", "length", "range")
 _KEY_PARAMETERS = ("key", "prefix", "start", "end", "after", "partition", "partition_of")
 _JSON_PARAMETERS = ("equals", "gt", "gte", "lt", "lte")
@@ -42,8 +45,6 @@ class RingKv:
     For https URLs, give either the paths of PEM files or a `tls` context. Only a client without
     such a context can be pickled. `timeout` limits each call, in seconds.
     """
-
-    _key_bytes = staticmethod(values.key_bytes)
 
     def __init__(
         self,
@@ -68,6 +69,7 @@ class RingKv:
         self.base = f"/v1/keyspaces/{urllib.parse.quote(keyspace, safe='')}"
         self.timeout = TIMEOUT_S if timeout is None else timeout
         self._ids = OperationIds()
+        self._watches: PerProcess[weakref.WeakSet[Watch]] = PerProcess(weakref.WeakSet)
         self._transport = Transport(
             [urls] if isinstance(urls, str) else list(urls),
             TlsFiles(ca_file, cert_file, key_file) if has_files else tls,
@@ -93,18 +95,20 @@ class RingKv:
         min_timestamp: int | None = None,
     ) -> Row:
         """Reads a key. If it has no value, the row has no type, but a context for `merge`."""
-        return self._read(
-            key,
-            at=at,
-            consistency=consistency,
-            max_staleness_ms=max_staleness_ms,
-            min_timestamp=min_timestamp,
-        )
+        request = Request("GET", self._key_target("keys", **_arguments(locals())))
+        with self._transport.call(self.timeout) as call:
+            response, body = call.send(request, accepted="NOT_FOUND")
+        headers = response.headers
+        row: Json = {name: int(headers.get(f"RingKV-{name}", 0)) or None for name in _TIMES}
+        if response.status == 200:
+            row["value"] = values.notation_of(headers.get_content_type(), body)
+        context = headers.get("RingKV-Context", "")
+        return row_of({**row, "key": values.encode_key(key), "context": context})
 
     def get(self, key: Key) -> tuple[Any, str]:
-        """Returns a value and its context. The value is None if the key has none."""
-        row = self._read(key)
-        return (values.mark_document(row.value) if row.type == "json" else row.value), row.context
+        """Returns the value and the context of `read`."""
+        row = self.read(key)
+        return row.value, row.context
 
     def put(
         self,
@@ -120,9 +124,10 @@ class RingKv:
     ) -> Json:
         """Overwrites a value and its TTL. `type="json"` stores any JSON data as a document."""
         target = self._key_target("keys", key, ttl_ms=ttl_ms, actor=actor)
-        body = values.serialize(values.encode_value(value, type))
+        sent = values.encode_value(value, type, if_match)
         headers = {"Content-Type": values.NOTATION_TYPE, **_preconditions(if_match, if_absent)}
-        return self._write_key(key, Request("PUT", target, body, headers), operation)
+        request = Request("PUT", target, values.serialize(sent), headers)
+        return self._write_key(key, request, operation, sent)
 
     def delete(
         self,
@@ -168,22 +173,22 @@ class RingKv:
         rules: Mapping[str, str] | None = None,
         operation: Headers | None = None,
         *,
-        type: ValueType = "json",
+        type: ValueType | None = None,
         ttl_ms: int | None = None,
         on_conflict: Policy | None = None,
         actor: str | None = None,
     ) -> Json:
-        """Writes a value that is based on a read. Without `ttl_ms`, it never expires."""
+        """Writes a value that is based on a read, and merges it with the changes since."""
         body = {
-            "context": context,
-            "value": values.encode_value(document, type),
-            "merge": dict(rules or {}) if rules or type == "json" else None,
+            "context": values.bare_context(context),
+            "value": values.encode_value(document, type, context),
+            "merge": dict(rules) if rules else None,
             "onConflict": on_conflict,
             "ttlMs": ttl_ms,
         }
         given = {name: member for name, member in body.items() if member is not None}
         request = json_request(self._key_target("merge", key, actor=actor), given)
-        return self._write_key(key, request, operation)
+        return self._write_key(key, request, operation, body["value"])
 
     def transact(self, transaction: Mapping[str, Any], operation: Headers | None = None) -> Json:
         """Runs a one-shot transaction. It is repeated if it loses to another one."""
@@ -191,8 +196,8 @@ class RingKv:
         steps: list[Json] = []
         for name in ("if", "then", "else"):
             if isinstance(body.get(name), (list, tuple)):
-                body[name] = [values.encode_step(step, self._key_bytes) for step in body[name]]
-                steps += [step for step in body[name] if isinstance(step, dict)]
+                body[name] = [values.encode_step(step) for step in body[name]]
+                steps += body[name]
         keys: list[Json] = [
             {name: it[name] for name in ("keyspace", "key") if name in it} for it in steps
         ]
@@ -205,8 +210,9 @@ class RingKv:
             on_retry=lambda: json_request(target, {**body, "lock": True}),
         )
         response = self._write(write, operation)
-        if response["results"] is not None:
-            response["results"] = [values.decode_result(each) for each in response["results"]]
+        if response["results"]:
+            ran = zip(response["results"], body["then" if response["succeeded"] else "else"])
+            response["results"] = [values.decode_result(it, step.get("value")) for it, step in ran]
         return response
 
     def scan(
@@ -229,24 +235,7 @@ class RingKv:
         min_timestamp: int | None = None,
     ) -> Iterator[Row]:
         """Yields at most `limit` rows of one snapshot, in key order."""
-        return self._rows(
-            "scan",
-            limit,
-            page_size,
-            prefix=prefix,
-            collection=collection,
-            start=start,
-            end=end,
-            after=after,
-            partition=partition,
-            partition_of=partition_of,
-            reverse=reverse,
-            keys_only=keys_only,
-            at=at,
-            consistency=consistency,
-            max_staleness_ms=max_staleness_ms,
-            min_timestamp=min_timestamp,
-        )
+        return self._rows("scan", **_arguments(locals()))
 
     def query(
         self,
@@ -267,23 +256,7 @@ class RingKv:
         min_timestamp: int | None = None,
     ) -> Iterator[Row]:
         """Yields at most `limit` documents of a collection, in the order of an index."""
-        return self._rows(
-            "query",
-            limit,
-            page_size,
-            collection=collection,
-            index=index,
-            equals=equals,
-            gt=gt,
-            gte=gte,
-            lt=lt,
-            lte=lte,
-            starts_with=starts_with,
-            partition=partition,
-            reverse=reverse,
-            keys_only=keys_only,
-            min_timestamp=min_timestamp,
-        )
+        return self._rows("query", **_arguments(locals()))
 
     def count(
         self,
@@ -302,22 +275,18 @@ class RingKv:
         min_timestamp: int | None = None,
     ) -> int:
         """Counts the keys of a prefix or collection, or the documents that a query selects."""
-        target = self._target(
-            "count",
-            prefix=prefix,
-            collection=collection,
-            index=index,
-            equals=equals,
-            gt=gt,
-            gte=gte,
-            lt=lt,
-            lte=lte,
-            starts_with=starts_with,
-            partition=partition,
-            limit=limit,
-            min_timestamp=min_timestamp,
-        )
-        return int(self._fetch(target)["count"])
+        selection = _arguments(locals())
+        part: Json = {}
+        while "count" not in part or "cursor" in part:
+            target = self._target("count", **selection, partial=True, cursor=part.get("cursor"))
+            try:
+                part = self._fetch(target)
+            except RingKvError as error:
+                # During a rolling upgrade, a node of release 0.15 counts in one request.
+                if '"partial" is not known' not in str(error):
+                    raise
+                part = self._fetch(self._target("count", **selection))
+        return int(part["count"])
 
     def history(self, key: Key, *, limit: int | None = None, at: int | None = None) -> History:
         """Returns the retained versions of a key."""
@@ -346,39 +315,32 @@ class RingKv:
         token: str | None = None,
         progress_interval_ms: int | None = None,
         all_events: bool = False,
-    ) -> Iterator[Json]:
-        """Yields the changes after a timestamp or token, or from now on, at least once.
+        timeout: float = math.inf,
+    ) -> Watch:
+        """Yields the changes after a timestamp or token, or from now on, for `timeout` seconds.
 
-        With `all_events` it also yields `progress` and `synced` events. Each item then has its
-        name as `event`, and a `token` if a watch can resume after it.
+        With `all_events` it also yields `progress` and `synced` events.
         """
-        target = self._target(
-            "watch",
-            prefix=prefix,
-            from_=after,
-            key=key,
-            collection=collection,
-            start=start,
-            end=end,
-            partition=partition,
-            partition_of=partition_of,
-            initial=initial,
-            token=token,
-            progress_interval_ms=progress_interval_ms,
-        )
-        events = follow(self._transport, target, self.timeout)
+        selection = _arguments(locals(), "after", "all_events", "timeout")
+        if not timeout > 0:
+            raise ValueError("timeout must be above 0 seconds")
+        target = self._target("watch", **selection, from_=after)
+        watch = Watch(self._transport, target, self.timeout, timeout, all_events)
+        self._watches.get().add(watch)
         if after is None and token is None and not initial:
-            # "Now" is the time of this call, not of the first iteration.
-            events = (event for event in itertools.chain([next(events)], events))
-        return events if all_events else changes_of(events)
+            watch._start()
+        return watch
 
     def new_operation(self) -> Headers:
         """An id under which one write takes effect once, however often it is sent."""
         with self._transport.call(self.timeout) as call:
-            return self._ids.single(call)
+            return single_id(call)
 
     def close(self) -> None:
-        """Closes the idle connections. A later call opens a new one."""
+        """Ends the watches, and closes the idle connections. A later call opens a new one."""
+        with contextlib.suppress(KeyError):
+            while True:
+                self._watches.get().pop().close()
         self._transport.close()
 
     def __enter__(self: _Client) -> _Client:
@@ -390,24 +352,6 @@ class RingKv:
     def __getstate__(self) -> Json:
         """A copy has its own list of nodes."""
         return {**self.__dict__, "_transport": copy.copy(self._transport)}
-
-    def _read(self, key: Key, **parameters: Any) -> Row:
-        request = Request("GET", self._key_target("keys", key, **parameters))
-        with self._transport.call(self.timeout) as call:
-            response, body = call.send(request, accepted="NOT_FOUND")
-        headers = response.headers
-        is_found = response.status == 200
-        value, kind = (
-            values.decode_body(headers.get_content_type(), body) if is_found else (None, None)
-        )
-        return Row(
-            values.decode_value(values.encode_key(self._key_bytes(key)))[0],
-            value,
-            kind,
-            context=headers.get("RingKV-Context", ""),
-            timestamp=int(headers.get("RingKV-Timestamp", 0)) or None,
-            expiry=int(headers.get("RingKV-Expiry", 0)) or None,
-        )
 
     def _rows(
         self, route: str, limit: int | None, page_size: int, **parameters: Any
@@ -424,15 +368,13 @@ class RingKv:
 
     def _fetch(self, target: str) -> Json:
         with self._transport.call(self.timeout) as call:
-            found: Json = values.parse(call.send(Request("GET", target))[1])
-        for warning in found.get("warnings", []):
-            warnings.warn(warning, RingKvWarning, stacklevel=3)
-        return found
+            return dict(values.parse(call.send(Request("GET", target))[1]))
 
-    def _write_key(self, key: Key, request: Request, operation: Headers | None) -> Json:
-        keys = [{"key": values.encode_key(self._key_bytes(key))}]
-        write = Write(request, keys, self._target("resolve"))
-        return values.decode_result(self._write(write, operation))
+    def _write_key(
+        self, key: Key, request: Request, operation: Headers | None, sent: Any = None
+    ) -> Json:
+        write = Write(request, [{"key": values.encode_key(key)}], self._target("resolve"))
+        return values.decode_result(self._write(write, operation), sent)
 
     def _write(self, write: Write, operation: Headers | None) -> Json:
         with self._transport.call(self.timeout) as call:
@@ -443,7 +385,7 @@ class RingKv:
 
     def _key_target(self, route: str, key: Key, **parameters: Any) -> str:
         """Unlike an optional parameter, this key is refused if it is None."""
-        return self._target(route, key=self._key_bytes(key), **parameters)
+        return self._target(route, key=values.key_bytes(key), **parameters)
 
     def _target(self, route: str, **parameters: Any) -> str:
         """Keys go into the query, because proxies rewrite paths. None is an absent parameter."""
@@ -452,7 +394,7 @@ class RingKv:
             if given is None:
                 continue
             if name in _KEY_PARAMETERS:
-                text = self._key_bytes(given)
+                text = values.key_bytes(given)
             elif name in _JSON_PARAMETERS or isinstance(given, int):
                 text = values.serialize(given)
             else:
@@ -461,8 +403,14 @@ class RingKv:
         return f"{self.base}/{route}?{urllib.parse.urlencode(query)}".rstrip("?")
 
 
+def _arguments(variables: Json, *omitted: str) -> Json:
+    """The arguments of a method, given its `locals()` before it has assigned any."""
+    names = [name for name in variables if name[0] != "_" and name not in ("self", *omitted)]
+    return {name: variables[name] for name in names}
+
+
 def _preconditions(if_match: str | None, if_absent: bool) -> Headers:
     headers = {"If-None-Match": "*"} if if_absent else {}
     if if_match is not None:
-        headers["If-Match"] = "*" if if_match == "*" else f'"{if_match}"'
+        headers["If-Match"] = "*" if if_match == "*" else f'"{values.bare_context(if_match)}"'
     return headers

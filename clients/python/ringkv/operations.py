@@ -22,7 +22,7 @@ from .transport import Call, json_request, with_headers
 from .values import Json, parse
 
 # The least lifetime of an operation id.
-OPERATION_MICROS = 60_000_000
+_LIFETIME_MICROS = 60_000_000
 # An id lives for two time limits, and nodes allow it ten minutes.
 TIMEOUT_S_MAX = 270
 
@@ -41,13 +41,8 @@ class OperationIds:
     """Sequences of ids. Each serves one call at a time, so its last id is its low-water mark."""
 
     def __init__(self) -> None:
-        self.lifetime_micros = OPERATION_MICROS
         # The client id and last sequence number of each sequence that no call is using.
         self._idle: PerProcess[list[tuple[str, int]]] = PerProcess(list)
-
-    def single(self, call: Call) -> Headers:
-        """An id outside every sequence, whose outcome no later write erases."""
-        return {"RingKV-Operation": f"{secrets.token_hex(16)}.1.{self._expiry(call)}"}
 
     @contextlib.contextmanager
     def next(self, call: Call) -> Iterator[Headers]:
@@ -59,16 +54,20 @@ class OperationIds:
             client, sequence = secrets.token_hex(16), 0
         sequence += 1
         yield {
-            "RingKV-Operation": f"{client}.{sequence}.{self._expiry(call)}",
+            "RingKV-Operation": f"{client}.{sequence}.{_expiry(call)}",
             "RingKV-Low-Water": str(sequence),
         }
         idle.append((client, sequence))
 
-    def _expiry(self, call: Call) -> int:
-        """An id expires by the cluster's clock, not by this machine's."""
-        response, _ = call.send(Request("POST", "/v1/operations"))
-        lifetime_micros = max(self.lifetime_micros, int(2 * call.timeout_s * 1e6))
-        return int(response.headers["RingKV-Time"]) + lifetime_micros
+
+def single_id(call: Call) -> Headers:
+    """An id outside every sequence, whose outcome no later write erases."""
+    return {"RingKV-Operation": f"{secrets.token_hex(16)}.1.{_expiry(call)}"}
+
+
+def _expiry(call: Call) -> int:
+    """An id expires by the cluster's clock, not by this machine's."""
+    return call.cluster_time() + max(_LIFETIME_MICROS, int(2 * call.timeout_s * 1e6))
 
 
 def apply_once(call: Call, write: Write, first: Headers) -> Json:

@@ -1,11 +1,12 @@
-"""What reads return. Values are plain data, and times are microseconds since 1970."""
+"""What reads and conflicts return. Values are plain data, and times are microseconds since 1970."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 from typing import Any
 
-from .values import Json, Key, ValueType, decode_value
+from .errors import RingKvError
+from .values import Json, Key, ValueType, decode_value, typed_context
 
 
 @dataclass(frozen=True)
@@ -34,15 +35,23 @@ class History:
 
 @dataclass(frozen=True)
 class Side:
-    """One version in a conflict. If it is `truncated`, the node has cut or omitted its value."""
+    """One version in a conflict. If it is `truncated`, it has a `preview` in place of a value."""
 
-    value: Any
+    _value: Any
+    preview: Any
     type: ValueType | None
     timestamp: int
     author: str | None
     clock: dict[str, int]
     clock_dropped: int | None
     truncated: bool
+
+    @property
+    def value(self) -> Any:
+        if self.truncated:
+            detail = "the value of this side was cut: show its preview, or read the key"
+            raise RingKvError({"code": "ANSWER_TOO_LARGE", "detail": detail, "retry": "no"})
+        return self._value
 
 
 @dataclass(frozen=True)
@@ -70,11 +79,34 @@ class ConflictLog:
     since: int
 
 
+class ConflictError(RingKvError):
+    """A rejected write, which changed nothing.
+
+    `base`, `theirs` and `mine` are the sides of the first conflict. A failed precondition may
+    have none.
+    """
+
+    def __init__(self, problem: Json) -> None:
+        super().__init__(problem)
+        self.conflicts = [conflict_of(each) for each in problem.get("conflicts", [])]
+        first = self.conflicts[0] if self.conflicts else None
+        self.base = first.base if first else None
+        self.theirs = first.theirs if first else None
+        self.mine = first.mine if first else None
+        if first:
+            why = ", ".join(filter(None, [first.reason, first.details.get("cause")]))
+            self.args = (f"{self} ({why})",)
+
+
+def error_of(problem: Json) -> RingKvError:
+    return ConflictError(problem) if problem["code"] == "CONFLICT" else RingKvError(problem)
+
+
 def row_of(row: Json) -> Row:
     return Row(
         decode_value(row["key"])[0],
         *decode_value(row.get("value")),
-        context=row.get("context", ""),
+        context=typed_context(row.get("context", ""), row.get("value")),
         timestamp=row["timestamp"],
         expiry=row.get("expiry"),
         author=row.get("author"),
@@ -100,8 +132,11 @@ def conflict_of(conflict: Json) -> Conflict:
 def _side_of(side: Json | None) -> Side | None:
     if side is None:
         return None
+    value, kind = decode_value(side.get("preview", side.get("value")))
     return Side(
-        *decode_value(side.get("value")),
+        _value=None if side["truncated"] else value,
+        preview=value if side["truncated"] else None,
+        type=kind,
         timestamp=side["timestamp"],
         author=side.get("author"),
         clock=side["clock"],

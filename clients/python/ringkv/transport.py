@@ -3,12 +3,15 @@
 1. A call has one deadline, for all its requests and their attempts.
 2. An attempt goes to the first node in the list. It continues for as long as bytes move.
 3. A node that fails, or is silent for its share of the time left, moves to the end of the list.
+4. The last node that may still succeed gets all the time left.
 """
 
 from __future__ import annotations
 
 import contextlib
+import email.utils
 import http.client
+import json
 import socket
 import ssl
 import time
@@ -16,22 +19,25 @@ import urllib.parse
 from collections.abc import Iterator
 from dataclasses import replace
 
-from .connection import PIECE_BYTES, Connection, Request
-from .errors import NoResponseError, RingKvError, error_of, transient_problem
+from .connection import PIECE_BYTES, Connection, Request, is_network_error
+from .errors import NoResponseError, RingKvError, transient_problem
 from .login import Login, TlsFiles
 from .process import PerProcess
+from .results import error_of
 from .values import Json, parse, serialize
 
-NETWORK_ERRORS = (OSError, http.client.HTTPException)
-# The least pause before the nodes are tried again.
-PAUSE_S = 0.1
-
+# The least pause before the nodes are tried again, by a call and by a watch.
+_PAUSE_S = 0.1
+RECONNECT_S = 1.0
 # How long a node may be silent at first. It doubles while the call needs more.
 _SILENCE_S = 3.0
 # The time left is divided among at most this many nodes, so that a long list starves no attempt.
 _SHARES_MAX = 3
-# The part of that silence that a node gets as its time limit. The rest is for the network.
-_NODE_PART = 0.8
+# A node gets that silence as its time limit, less a fifth for the network, but at most this.
+_NETWORK_S = 1.0
+# How long the cluster's time is extrapolated from the last response.
+_READING_S = 3600
+_SLOW = ("DEADLINE", "OUTCOME_UNKNOWN")
 _LOGIN = "/v1/login"
 
 Response = tuple[http.client.HTTPResponse, bytes]
@@ -56,6 +62,8 @@ class Transport:
         self.urls = urls
         self.tls = tls
         self.login = login
+        # The cluster's time in the last response, and this machine's monotonic and wall time then.
+        self.reading = (0, 0.0, 0.0)
         self._idle: PerProcess[list[Connection]] = PerProcess(list)
 
     @contextlib.contextmanager
@@ -99,6 +107,14 @@ class Call:
     def left_s(self) -> float:
         return self.deadline - time.monotonic()
 
+    def cluster_time(self) -> int:
+        """In microseconds. This machine's two clocks disagree after it was suspended."""
+        micros, monotonic, wall = self._transport.reading
+        age_s = time.monotonic() - monotonic
+        if micros and 0 <= age_s < _READING_S and abs(time.time() - wall - age_s) < 1:
+            return micros + int(age_s * 1e6)
+        return int(self.send(Request("POST", "/v1/operations"))[0].headers["RingKV-Time"])
+
     def send(
         self, request: Request, *, accepted: str | None = None, is_stream: bool = False
     ) -> Response:
@@ -112,7 +128,10 @@ class Call:
         failed: set[str] = set()
         # These responded with a transient error, and keep a share of the time for another attempt.
         busy: set[str] = set()
-        untrusted: set[str] = set()
+        # These failed without delay, and need no share.
+        down: set[str] = set()
+        # Another attempt would not help at these: a certificate or a proxy is in the way.
+        barred: set[str] = set()
         while True:
             if login is not None:
                 token = login.token(self._log_in, self.deadline, rejected)
@@ -120,25 +139,41 @@ class Call:
             urls = transport.urls
             untried = [each for each in urls if each not in failed] or urls
             url = untried[0]
+            shares = len(busy.union(untried) - down | {url})
+            busy.discard(url)
+            down.discard(url)
             is_reused = self._connection.is_open_to(url)
             try:
-                response, content = self._attempt(url, len(busy.union(untried)), request, is_stream)
+                self._prepare(url, is_reused, shares, request, is_stream)
+                response, content = self._attempt(request, is_stream)
                 if response.status == 200:
                     return response, content
-                error = error_of(_problem_of(response, content))
-                busy.add(url)
-            except NETWORK_ERRORS as cause:
+                error = error_of(parse(content))
+                # A read starts anew on each node, so a slow one needs its time in one piece.
+                if request.method != "GET" or error.code not in _SLOW:
+                    busy.add(url)
+            except Exception as cause:
                 self._connection.close()
-                # A healthy node closes idle connections too.
-                if is_reused and not isinstance(cause, socket.timeout):
-                    continue
-                busy.discard(url)
+                if not is_network_error(cause):
+                    raise
+                foreign = cause if isinstance(cause, _NotFromNode) else None
+                if not isinstance(cause, socket.timeout):
+                    # A healthy node closes idle connections too.
+                    if is_reused and not foreign:
+                        continue
+                    down.add(url)
                 if isinstance(cause, ssl.SSLCertVerificationError):
-                    untrusted.add(url)
-                    if untrusted.issuperset(urls) and not self.is_in_doubt:
+                    barred.add(url)
+                    if barred.issuperset(urls) and not self.is_in_doubt:
                         raise
-                detail = f"no response from {url}: {cause}"
-                error = NoResponseError(transient_problem("DEADLINE", detail))
+                problem = transient_problem("DEADLINE", f"no response from {url}: {cause}")
+                if foreign:
+                    problem.update(status=foreign.status, retryAfterMs=foreign.pause_s * 1000)
+                    if 300 <= foreign.status < 500 and foreign.status not in (408, 429):
+                        barred.add(url)
+                        if barred.issuperset(urls):
+                            problem.update(code="INTERNAL", retry="no")
+                error = (RingKvError if problem["retry"] == "no" else NoResponseError)(problem)
                 error.__cause__ = cause
             if error.code == accepted:
                 return response, content
@@ -152,46 +187,66 @@ class Call:
             have_all_failed = failed.issuperset(urls)
             if have_all_failed:
                 failed.clear()
-            self._back_off(error, have_all_failed)
+            self._back_off(error, have_all_failed, RECONNECT_S if is_stream else _PAUSE_S)
 
-    def _attempt(self, url: str, shares: int, request: Request, is_stream: bool) -> Response:
+    def _prepare(
+        self, url: str, is_open: bool, shares: int, request: Request, is_stream: bool
+    ) -> None:
+        """Sets the time limits of an attempt, and connects."""
         connection, tls = self._connection, self._transport.tls
-        share_s = self.left_s / min(shares, _SHARES_MAX)
-        silence_s = min(self._silence_s, share_s)
-        context = tls.context if isinstance(tls, TlsFiles) else tls
-        connection.open(url, context, silence_s, self.deadline)
+        share_s = min(self.left_s, self.timeout_s) / min(shares, _SHARES_MAX)
+        connection.deadline = self.deadline
+        connection.reach_s = connection.silence_s = min(self._silence_s, share_s)
+        if not is_open:
+            connection.open(url, tls.context if isinstance(tls, TlsFiles) else tls)
+        if shares == 1 and not is_stream:
+            connection.silence_s = share_s
         if len(request.body) > PIECE_BYTES:
             # Buffers on the way hide some progress, and to leave is to upload everything again.
-            silence_s = share_s
-            connection.silence_s = share_s if connection.shows_progress else self.timeout_s
+            limit_s = share_s if connection.shows_progress else self.timeout_s
+            connection.reach_s = connection.silence_s = limit_s
+
+    def _attempt(self, request: Request, is_stream: bool) -> Response:
+        """Returns only a complete response of a node, or the start of its stream."""
         if request.target != _LOGIN:
-            limit = f"timeoutMs={max(1, int(_NODE_PART * silence_s * 1000))}"
+            silence_s = min(self._connection.silence_s, self.left_s)
+            limit_ms = max(1, int(1000 * (silence_s - min(silence_s / 5, _NETWORK_S))))
             separator = "&" if "?" in request.target else "?"
-            request = replace(request, target=request.target + separator + limit)
+            request = replace(request, target=f"{request.target}{separator}timeoutMs={limit_ms}")
         was_in_doubt = self.is_in_doubt
         self.is_in_doubt |= "RingKV-Operation" in request.headers
-        response = connection.exchange(request)
-        if is_stream and response.status == 200:
+        response = self._connection.exchange(request)
+        media_type = response.headers.get_content_type()
+        if is_stream and (response.status, media_type) == (200, "text/event-stream"):
             return response, b""
         with response:
-            content = response.read()
-        if response.status != 500 and _is_problem(response):
-            self.is_in_doubt = was_in_doubt
+            reading = response.headers.get("RingKV-Time", "")
+            if response.status == 200:
+                # Without a length, a body that is cut short would look whole.
+                has_length = response.length is not None or response.chunked
+                if is_stream or not (has_length and reading.isdecimal()):
+                    raise _NotFromNode(response)
+                content = response.read()
+            elif media_type == "application/problem+json" and _is_own(content := response.read()):
+                self.is_in_doubt = self.is_in_doubt if response.status == 500 else was_in_doubt
+            else:
+                raise _NotFromNode(response)
+        if reading.isdecimal():
+            self._transport.reading = (int(reading), time.monotonic(), time.time())
         return response, content
 
-    def _back_off(self, error: RingKvError, have_all_failed: bool) -> None:
+    def _back_off(self, error: RingKvError, have_all_failed: bool, least_s: float) -> None:
         """Waits until the next attempt. Raises the error if no time is left for one."""
-        is_slow = type(error) is RingKvError and error.code in ("DEADLINE", "OUTCOME_UNKNOWN")
+        is_slow = type(error) is RingKvError and error.code in _SLOW
         if is_slow or have_all_failed:
             self._silence_s = min(
                 2 * self._silence_s, max(_SILENCE_S, self.timeout_s / _SHARES_MAX)
             )
         pause_s = error.problem.get("retryAfterMs", 0) / 1000
         # The pause that one node asks for must not use up the time of those not yet tried.
-        pause_s = max(pause_s, PAUSE_S) if have_all_failed else min(pause_s, self.left_s / 10)
-        if pause_s >= self.left_s:
+        pause_s = max(pause_s, least_s) if have_all_failed else min(pause_s, self.left_s / 10)
+        if pause_s >= self.left_s or self._connection.aborted.wait(pause_s):
             raise error
-        time.sleep(max(0, pause_s))
 
     def _log_in(self, credentials: Json) -> Json:
         return dict(parse(self.send(json_request(_LOGIN, credentials))[1]))
@@ -205,15 +260,22 @@ def with_headers(request: Request, headers: dict[str, str]) -> Request:
     return replace(request, headers={**request.headers, **headers})
 
 
-def _is_problem(response: http.client.HTTPResponse) -> bool:
-    return response.headers.get_content_type() == "application/problem+json"
+def _is_own(content: bytes) -> bool:
+    """Whether problem details are a node's. Proxies use the format too."""
+    try:
+        problem = parse(content)
+    except (json.JSONDecodeError, UnicodeDecodeError):
+        return False
+    names = ("code", "detail", "retry")
+    return isinstance(problem, dict) and all(isinstance(problem.get(it), str) for it in names)
 
 
-def _problem_of(response: http.client.HTTPResponse, content: bytes) -> Json:
-    """A proxy sends errors in its own format."""
-    if _is_problem(response):
-        return dict(parse(content))
-    detail = f"HTTP status {response.status} {response.reason}, which is not from a node"
-    if response.status in (408, 429, 502, 503, 504):
-        raise ConnectionError(detail)
-    return {"code": "INTERNAL", "detail": detail, "retry": "no", "status": response.status}
+class _NotFromNode(ConnectionError):
+    def __init__(self, response: http.client.HTTPResponse) -> None:
+        super().__init__(f"HTTP status {response.status} {response.reason}, not from a node")
+        self.status = response.status
+        pause = response.headers.get("Retry-After", "")
+        date = email.utils.parsedate_tz(pause)
+        self.pause_s = email.utils.mktime_tz(date) - time.time() if date else 0
+        if pause.isdecimal():
+            self.pause_s = int(pause)

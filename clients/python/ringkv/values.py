@@ -1,10 +1,15 @@
-"""Converts keys and values to and from the notation of docs/reference/http.md "Values"."""
+"""Converts keys and values to and from the notation of docs/reference/http.md "Values".
+
+Plain data does not show that a list, a string or an integer is a document. The context of such a
+document therefore has a suffix, by which a write that is based on it keeps the type.
+"""
 
 from __future__ import annotations
 
 import base64
+import datetime
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import Any, Literal, Union
 
 Key = Union[str, bytes]
@@ -14,8 +19,7 @@ ValueType = Literal["string", "int", "bytes", "list", "json"]
 NOTATION_TYPE = "application/vnd.ringkv.value+json"
 
 _BYTES = (bytes, bytearray, memoryview)
-# The members of steps and results that are in the notation.
-_NOTATION_MEMBERS = ("key", "value", "elements", "by")
+_DOCUMENT_SUFFIX = ".json"
 
 
 def key_bytes(key: object) -> bytes:
@@ -27,19 +31,21 @@ def key_bytes(key: object) -> bytes:
     raise TypeError(f"a key must be str or bytes, not {type(key).__name__}")
 
 
-def encode_key(key: bytes) -> str | Json:
+def encode_key(key: object) -> str | Json:
     try:
-        return key.decode()
+        return key_bytes(key).decode()
     except UnicodeDecodeError:
-        return _encode_bytes(key)
+        return _encode_bytes(key_bytes(key))
 
 
-def encode_value(value: Any, wanted: ValueType | None) -> Any:
+def encode_value(value: Any, wanted: ValueType | None, context: str | None = None) -> Any:
     """The notation of plain data. A dict is a document, even if it looks like the notation."""
+    if wanted is None and context is not None and context.endswith(_DOCUMENT_SUFFIX):
+        wanted = "json"
     if value is None and wanted != "json":
         raise TypeError('None is not a value: delete the key, or pass type="json" to store null')
     actual = _type_of(value)
-    if wanted == "json" or (wanted is None and (actual == "json" or isinstance(value, _Document))):
+    if (wanted or actual) == "json":
         return {"json": value}
     if wanted not in (None, actual):
         raise TypeError(f"type is {wanted!r}, but the value has the type {actual!r}")
@@ -58,48 +64,75 @@ def decode_value(notation: Any) -> tuple[Any, ValueType | None]:
     return value, _type_of(value)
 
 
-def decode_body(media_type: str, body: bytes) -> tuple[Any, ValueType | None]:
-    """Like `decode_value`, for the response to a get."""
+def notation_of(media_type: str, body: bytes) -> Any:
+    """The value in the response to a get."""
     if media_type == "application/octet-stream":
-        return body, "bytes"
+        return body
     if media_type == "text/plain":
-        return body.decode(), "string"
-    if media_type == "application/json":
-        return parse(body), "json"
-    return decode_value(parse(body))
+        return body.decode()
+    return {"json": parse(body)} if media_type == "application/json" else parse(body)
 
 
-def encode_step(step: Any, bytes_of: Callable[[Any], bytes]) -> Any:
-    """A condition or operation of a transaction, whose members may already be in the notation."""
+def typed_context(context: str, notation: Any) -> str:
+    is_marked = isinstance(notation, dict) and not isinstance(notation.get("json", {}), dict)
+    return context + _DOCUMENT_SUFFIX if context and is_marked else context
+
+
+def bare_context(context: str) -> str:
+    return str.removesuffix(context, _DOCUMENT_SUFFIX)
+
+
+def encode_step(step: Any) -> Json:
+    """A condition or operation of a transaction."""
     if not isinstance(step, Mapping):
-        return step
-    encoded = dict(step)
-    if "key" in step and not isinstance(step["key"], dict):
-        encoded["key"] = encode_key(bytes_of(step["key"]))
-    for name in ("value", "elements", "by"):
-        if name in step:
-            encoded[name] = _encode_member(step[name])
-    if isinstance(step.get("value"), _Document):
-        encoded["value"] = {"json": step["value"]}
+        raise TypeError(f"a condition or operation must be a dict, not {type(step).__name__}")
+    encoded = {**step, "key": encode_key(step.get("key"))}
+    if "value" in step:
+        wanted = encoded.pop("type", None)
+        encoded["value"] = encode_value(step["value"], wanted, step.get("context"))
+    if "elements" in step:
+        encoded["elements"] = encode_value(step["elements"], "list")
+    if "context" in step:
+        encoded["context"] = bare_context(step["context"])
+    # A row without a value has no timestamp, and is current for as long as the key has none.
+    if step.get("timestamp", 0) is None and step.get("is", "=") in ("=", "!="):
+        del encoded["timestamp"]
+        encoded["exists"] = encoded.pop("is", "=") == "!="
     return encoded
 
 
-def decode_result(result: Json) -> Json:
-    """The result of a write, or a change. A document keeps its {"json": ...} wrapper."""
-    return {
-        name: _decode_scalars(member) if name in _NOTATION_MEMBERS else member
-        for name, member in result.items()
-    }
+def decode_result(result: Json, sent: Any = None) -> Json:
+    """The result of an operation, or a change. `sent` is the notation of the value of a put."""
+    decoded = dict(result)
+    for name in {"key", "elements"}.intersection(result):
+        decoded[name] = decode_value(result[name])[0]
+    if "value" in result:
+        decoded["value"], decoded["type"] = decode_value(result["value"])
+    if "context" in result:
+        decoded["context"] = typed_context(result["context"], result.get("value", sent))
+    if "stored" in result:
+        decoded["stored"] = decode_result(result["stored"])
+    return decoded
 
 
 def serialize(data: Any) -> bytes:
     # A lone surrogate becomes an escape, which the node rejects.
-    text = json.dumps(data, ensure_ascii=False, separators=(",", ":"))
+    text = json.dumps(data, ensure_ascii=False, separators=(",", ":"), default=_time_text)
     return text.encode(errors="backslashreplace")
 
 
 def parse(text: str | bytes) -> Any:
     return json.loads(text, parse_int=_number_of)
+
+
+def _time_text(value: object) -> str:
+    if not isinstance(value, datetime.date):
+        raise TypeError(f"a document cannot hold a value of the type {type(value).__name__}")
+    if not isinstance(value, datetime.datetime):
+        return value.isoformat()
+    if value.utcoffset() is None:
+        raise ValueError("a datetime needs a time zone, such as tzinfo=timezone.utc")
+    return value.astimezone(datetime.timezone.utc).isoformat(timespec="microseconds")
 
 
 def _number_of(digits: str) -> int | float:
@@ -132,14 +165,6 @@ def _encode_scalar(value: Any) -> Any:
     return _encode_bytes(value) if isinstance(value, _BYTES) else value
 
 
-def _encode_member(value: Any) -> Any:
-    if isinstance(value, (list, tuple)) and any(isinstance(it, _BYTES) for it in value):
-        if _type_of(value) != "list":
-            raise TypeError("a list with bytes can hold only strings, integers and bytes")
-        return [_encode_scalar(element) for element in value]
-    return _encode_scalar(value)
-
-
 def _decode_scalars(notation: Any) -> Any:
     if isinstance(notation, list):
         return [_decode_scalars(element) for element in notation]
@@ -148,31 +173,3 @@ def _decode_scalars(notation: Any) -> Any:
     if isinstance(notation, dict) and "bytes" in notation:
         return base64.b64decode(notation["bytes"])
     return notation
-
-
-def mark_document(document: Any) -> Any:
-    """For `get`, which returns no type: a marked document stays one when it is written back."""
-    if isinstance(document, dict) and list(document) in (["int"], ["bytes"], ["json"]):
-        return _Object(document)
-    marked = {list: _Array, int: _Integer, str: _String}.get(type(document))
-    return document if marked is None else marked(document)
-
-
-class _Document:
-    """Marks a document that a write would otherwise take for a value of another type."""
-
-
-class _Object(_Document, dict[str, Any]):
-    pass
-
-
-class _Array(_Document, list[Any]):
-    pass
-
-
-class _Integer(_Document, int):
-    pass
-
-
-class _String(_Document, str):
-    pass

@@ -6,7 +6,20 @@ import socket
 import unittest
 
 from ringkv import RingKv, RingKvError
-from support import BAD_GATEWAY, RETRY, URLS, add, admin, lose_response, problem, put, relay
+from support import (
+    BAD_GATEWAY,
+    RETRY,
+    URLS,
+    add,
+    admin,
+    bytes_of,
+    lose_response,
+    problem,
+    put,
+    relay,
+)
+
+PROBLEM = {"Content-Type": "application/problem+json"}
 
 
 class Faults(unittest.TestCase):
@@ -33,6 +46,30 @@ class Faults(unittest.TestCase):
                     kv.transact(add(5, *keys), operation)
                     kv.transact(put("between", 1))
                 self.assertEqual([kv.get(key)[0] for key in keys], [5] * 4, at)
+
+    def test_a_response_that_is_cut_or_not_from_a_node_is_a_failed_attempt(self):
+        def cut(end):
+            return lambda forward: (whole := bytes_of(forward()))[: end(whole)]
+
+        foreign = [(502, PROBLEM, body) for body in [b'{"title":"a"}', b'{"code":7}', b"[]", b"<"]]
+        foreign += [(500, {}, b""), (200, {"Content-Type": "text/plain"}, b"Please log in")]
+        foreign += [b"HTTP/1.0 200 OK\r\nRingKV-Time: 1\r\n\r\n1"]
+        faults = [lambda forward, it=it: forward() and it for it in foreign]
+        faults += [cut(lambda whole: whole.index(b"\n") + 1), cut(lambda _: -1)]
+        faults += [cut(lambda whole: whole.index(b"\r\n\r\n") + 2)]
+        with relay("/txn", *faults) as url:
+            self.assertEqual(RingKv(url).transact(add(5, "cut"))["results"][0]["value"], 5)
+        with relay("/keys", *faults) as url:
+            self.assertEqual(RingKv(url).read("cut").value, 5)
+        admin().put("empty", "", ttl_ms=3_600_000)
+        early = b"HTTP/1.1 200 OK\r\nRingKV-Time: 1\r\nContent-Length: 0\r\n"
+        with relay("/keys", lambda _: early) as url:
+            self.assertEqual(RingKv(url).read("empty"), admin().read("empty"))
+
+    def test_the_refusal_of_a_proxy_is_final_only_if_no_other_url_is_left(self):
+        with relay("/keys", *[lambda _: (403, {}, b"")] * 2) as url, relay("") as other:
+            self.assertRaisesRegex(RingKvError, "^INTERNAL.*403", RingKv(url).read, "none")
+            self.assertIsNone(RingKv([url, other]).read("none").type)
 
     def test_a_delayed_copy_has_no_effect_after_the_call_has_ended(self):
         for key, error in [("late:a", RETRY), ("late:b", problem(507, "DISK_FULL", "no"))]:

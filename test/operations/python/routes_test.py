@@ -1,11 +1,12 @@
 """What each method does with its options, and what it returns."""
 
 import dataclasses
+import datetime
 import pickle
 import unittest
 
 from ringkv import ConflictError, RingKvError
-from support import admin
+from support import admin, put
 
 HOUR_MS = 3_600_000
 
@@ -35,7 +36,7 @@ class Routes(unittest.TestCase):
         self.assertRaisesRegex(RingKvError, "NOT_FOUND", kv.patch, "guarded", {}, if_exists=True)
         old = kv.put("guarded", {"n": 1}, if_absent=True)["context"]
         patched = kv.patch("guarded", {"m": 2}, if_match=old)
-        self.assertEqual(patched["value"], {"json": {"n": 1, "m": 2}})
+        self.assertEqual((patched["value"], patched["type"]), ({"n": 1, "m": 2}, "json"))
         self.assertRaises(ConflictError, kv.put, "guarded", {}, if_absent=True)
         for stale in [old, ""]:
             self.assertRaises(ConflictError, kv.put, "guarded", {}, if_match=stale)
@@ -50,6 +51,7 @@ class Routes(unittest.TestCase):
         with self.assertRaises(ConflictError) as raised:
             kv.merge("stock", context, {"left": 8}, actor="bob")
         error = pickle.loads(pickle.dumps(raised.exception))
+        self.assertIn(error.conflicts[0].reason, str(error))
         for sides in [error, kv.conflicts("stock").conflicts[0]]:
             found = [side.value["left"] for side in (sides.base, sides.theirs, sides.mine)]
             self.assertEqual(found, [10, 9, 8])
@@ -57,17 +59,63 @@ class Routes(unittest.TestCase):
             kv.merge("stock", context, {"left": 7}, on_conflict="lww")["outcome"], "WON"
         )
 
-    def test_a_merge_of_another_type_keeps_that_type(self):
-        context = self.kv.put("tags", ["a"])["context"]
-        self.kv.merge("tags", context, ["a", b"b"], type="list")
-        self.assertEqual(
-            self.kv.merge("tags", context, ["c", "a"], type="list")["outcome"], "MERGED"
-        )
-        self.assertCountEqual(self.kv.read("tags").value, ["a", b"b", "c"])
+    def test_a_side_that_is_cut_has_only_a_preview(self):
+        context = self.kv.put("long", "a" * 9000)["context"]
+        self.kv.put("long", "short")
+        with self.assertRaises(ConflictError) as raised:
+            self.kv.merge("long", context, "b" * 9000)
+        mine, theirs = raised.exception.mine, raised.exception.theirs
+        self.assertEqual((set(mine.preview), theirs.value, theirs.preview), ({"b"}, "short", None))
+        self.assertRaisesRegex(RingKvError, "^ANSWER_TOO_LARGE", lambda: mine.value)
+
+    def test_an_edit_continues_from_what_was_stored(self):
+        kv = self.kv
+        context = kv.put("tags", ["a"])["context"]
+        kv.merge("tags", context, ["a", b"b"])
+        merged = kv.merge("tags", context, ["c", "a"])
+        with self.assertRaisesRegex(ConflictError, "UNSEEN_VALUE"):
+            kv.merge("tags", merged["context"], ["c", "a", "d"])
+        kv.merge("tags", merged["stored"]["context"], [*merged["stored"]["value"], "d"])
+        self.assertEqual(kv.read("tags").value, ["c", "a", b"b", "d"])
+
+    def test_changes_of_an_integer_add_up_only_as_a_counter(self):
+        context = self.kv.put("seats", 10)["context"]
+        self.kv.merge("seats", context, 9)
+        self.assertRaises(ConflictError, self.kv.merge, "seats", context, 8)
+        self.assertEqual(self.kv.merge("seats", context, 8, {"": "counter"})["value"], 7)
+
+    def test_a_condition_on_a_read_holds_until_the_key_changes(self):
+        kv = self.kv
+        for state in ["live", "deleted", "expired"]:
+            kv.put(f"seen:{state}", 1, ttl_ms=1 if state == "expired" else None)
+        kv.delete("seen:deleted")
+        while kv.read("seen:expired").type:
+            pass
+        for key in ["seen:new", "seen:live", "seen:deleted", "seen:expired"]:
+            same = {"key": key, "timestamp": kv.read(key).timestamp}
+            steps = [{**same, "is": "!="}, same, same, {**same, "is": "!="}]
+            found = [kv.transact({"if": [it], **put(key, 2)})["succeeded"] for it in steps]
+            self.assertEqual(found, [False, True, False, True], key)
+
+    def test_a_time_index_takes_dates_and_times(self):
+        kv, east = self.kv, datetime.timezone(datetime.timedelta(hours=2, seconds=28))
+        times = [datetime.datetime(2026, 3, day, 1, tzinfo=east) for day in (1, 2, 3)]
+        for at, time in enumerate(times):
+            written = kv.put(f"event:{at}", {"at": time})["timestamp"]
+        for selection, wanted in [
+            ({"gt": times[0]}, times[1:]),
+            ({"equals": [times[1]]}, times[1:2]),
+            ({"lt": datetime.date(2026, 3, 2)}, times[:2]),
+        ]:
+            rows = kv.query("events", "at", min_timestamp=written, **selection)
+            found = [datetime.datetime.fromisoformat(row.value["at"]) for row in rows]
+            self.assertEqual(found, wanted)
+        with self.assertRaisesRegex(ValueError, "time zone"):
+            kv.count(collection="events", index="at", gt=datetime.datetime(2026, 3, 1))
 
     def test_a_history_has_the_versions_newest_first(self):
         self.kv.put("versions", 1)
-        self.kv.merge("versions", self.kv.read("versions").context, [2], actor="ada")
+        self.kv.merge("versions", self.kv.read("versions").context, [2], type="json", actor="ada")
         self.kv.delete("versions")
         history = self.kv.history("versions")
         found = [(row.value, row.type) for row in history.rows]
@@ -100,19 +148,3 @@ class Routes(unittest.TestCase):
         self.assertEqual([row.key for row in scan], keys[1:])
         with self.assertRaisesRegex(RingKvError, "compared as text"):
             kv.count(collection="pages", index="n", gte="-1h")
-
-    def test_a_watch_starts_at_the_call_with_the_current_rows_or_after_a_token(self):
-        kv = self.kv
-        kv.put("watched", 1)
-        changes = kv.watch(key="watched")
-        events = kv.watch("watched", initial=True, all_events=True)
-        start = []
-        while not start or start[-1]["event"] != "synced":
-            start.append(next(events))
-        self.assertEqual([it["value"] for it in start if it["event"] == "put"], [1])
-        kv.put("watched", 2)
-        resumed = kv.watch("watched", token=start[-1]["token"], initial=True)
-        for watch in [changes, resumed]:
-            self.assertEqual(next(watch)["value"], 2)
-        for watch in [changes, events, resumed]:
-            watch.close()

@@ -43,11 +43,19 @@ RETRY = problem(409, "RETRY", "new-id")
 BAD_GATEWAY = (502, {"Content-Type": "text/html"}, b"<h1>Bad Gateway</h1>")
 
 
+def bytes_of(response):
+    status, headers, body = response
+    fields = {name.lower(): value for name, value in headers.items()}
+    fields |= {"content-length": len(body), "connection": "close"}
+    lines = [f"HTTP/1.1 {status} Status", *(f"{name}: {it}" for name, it in fields.items())]
+    return "\r\n".join([*lines, "", ""]).encode() + body
+
+
 @contextlib.contextmanager
 def relay(route, *faults):
     """Yields the URL of a proxy. Each request for the route takes the next fault, if any is left.
 
-    A fault gets a function that forwards the request. It returns a response, or None to hang up.
+    A fault gets a function that forwards the request. It returns a response, bytes or None.
     """
     left = list(faults)
 
@@ -65,11 +73,7 @@ def relay(route, *faults):
             is_hit = left and urllib.parse.urlsplit(self.path).path.endswith(route)
             response = left.pop(0)(forward) if is_hit else forward()
             if response is not None:
-                self.send_response(response[0])
-                for name, value in response[1].items():
-                    self.send_header(name, value)
-                self.end_headers()
-                self.wfile.write(response[2])
+                self.wfile.write(response if isinstance(response, bytes) else bytes_of(response))
 
         do_GET = do_PUT = do_PATCH = do_DELETE = do_POST
 

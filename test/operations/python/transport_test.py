@@ -3,19 +3,22 @@
 import contextlib
 import http.server
 import json
+import signal
 import socket
 import ssl
 import sys
 import threading
 import time
 import unittest
+import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 from ringkv import NoResponseError, RingKv, RingKvError
-from support import CLUSTER, FORK, problem
+from support import CLUSTER, FORK, bytes_of, problem
 
 OK = (200, {"Content-Type": "text/plain", "RingKV-Time": "1"}, b"{}")
+START = b"HTTP/1.1 200 OK\r\nRingKV-Time: 1\r\n"
 
 
 @contextlib.contextmanager
@@ -26,11 +29,7 @@ def stub(respond, tls=False, buffer_bytes=16384):
         def do_GET(self):
             with contextlib.suppress(OSError):
                 if response := respond(self):
-                    self.send_response(response[0])
-                    for name, value in response[1].items():
-                        self.send_header(name, value)
-                    self.end_headers()
-                    self.wfile.write(response[2])
+                    self.wfile.write(bytes_of(response))
 
         do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
 
@@ -91,7 +90,7 @@ class Deadlines(unittest.TestCase):
 
     def test_a_node_that_closed_an_idle_connection_is_not_left(self):
         def close_unannounced(request):
-            request.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\na")
+            request.wfile.write(START + b"Content-Length: 1\r\n\r\na")
 
         for tls in [False, True]:
             with stub(close_unannounced, tls) as url, silent() as last:
@@ -101,7 +100,7 @@ class Deadlines(unittest.TestCase):
                 self.assertEqual(kv.urls, urls)
 
     def test_a_response_that_trickles_for_ever_ends_at_the_deadline(self):
-        for start in [b"HTTP/1.1 200 OK\r\nLong: ", b"HTTP/1.1 200 OK\r\n\r\n"]:
+        for start in [START + b"Long: ", START + b"Content-Length: 9999\r\n\r\n"]:
 
             def trickle(request, start=start):
                 request.wfile.write(start)
@@ -110,6 +109,69 @@ class Deadlines(unittest.TestCase):
 
             with stub(trickle) as url:
                 self.assertRaises(NoResponseError, RingKv([url], timeout=0.5).read, "a")
+
+    def test_the_last_node_that_may_succeed_gets_the_time_left(self):
+        def needs_20_s(request):
+            query = urllib.parse.parse_qs(urllib.parse.urlsplit(request.path).query)
+            is_enough = int(query["timeoutMs"][0]) > 20_000
+            return OK if is_enough else problem(503, "DEADLINE", "same-id")
+
+        with stub(needs_20_s) as url, stub(lambda _: None) as down:
+            for urls in [[url], [url, f"{url}/b", f"{url}/c"], [url, down], [down, url]]:
+                self.assertEqual(RingKv(urls).read("a").value, "{}")
+
+    def test_the_pause_that_a_proxy_asks_for_is_kept(self):
+        for pause in ["3600", "Fri, 01 Jan 2100 00:00:00 GMT"]:
+            respond = mock.Mock(return_value=(503, {"Retry-After": pause}, b""))
+            with stub(respond) as url:
+                self.assertRaises(NoResponseError, RingKv(url).read, "a")
+            self.assertEqual(respond.call_count, 1)
+
+    def test_the_exception_of_a_signal_handler_reaches_the_program(self):
+        self.addCleanup(signal.signal, signal.SIGALRM, signal.SIG_DFL)
+        main = threading.get_ident()
+
+        def interrupt(request):
+            if "/watch" in request.path:
+                request.wfile.write(START + b"Content-Type: text/event-stream\r\n\r\n")
+            time.sleep(0.05)
+            signal.pthread_kill(main, signal.SIGALRM)
+            request.rfile.read()
+
+        for error in [TimeoutError("timed out"), socket.timeout(), ConnectionError(), OSError()]:
+
+            def give_up(*_, error=error):
+                raise error
+
+            signal.signal(signal.SIGALRM, give_up)
+            for call in [RingKv.read, RingKv.watch]:
+                with stub(interrupt) as url, self.assertRaises(OSError) as raised:
+                    call(RingKv(url), "a")
+                self.assertIs(raised.exception, error)
+
+
+class Requests(unittest.TestCase):
+    def test_a_write_is_one_request_while_the_time_of_the_cluster_is_known(self):
+        respond = mock.Mock(side_effect=healthy)
+        with stub(respond) as url:
+            kv = RingKv(url)
+            for _ in range(5):
+                kv.put("a", 1)
+            with mock.patch("time.time", return_value=time.time() + 100):
+                kv.put("a", 1)
+        methods = [call.args[0].command for call in respond.call_args_list]
+        self.assertEqual(methods, ["POST", *["PUT"] * 5, "POST", "PUT"])
+
+    def test_a_count_continues_after_each_part_and_on_an_older_node(self):
+        old = problem(400, "INVALID_ARGUMENT", "no", detail='the query: "partial" is not known')
+        parts = [(200, OK[1], it) for it in [b'{"count":4,"cursor":"c"}', b'{"count":9}']]
+        for responses in [parts, [parts[0], old, parts[1]]]:
+            respond = mock.Mock(side_effect=responses)
+            with stub(respond) as url:
+                self.assertEqual(RingKv(url).count("a"), 9)
+            paths = [call.args[0].path for call in respond.call_args_list]
+            self.assertIn("partial=true&cursor=c", paths[1])
+            self.assertNotRegex("".join(paths[2:]), "partial|cursor")
 
 
 class Uploads(unittest.TestCase):
@@ -184,7 +246,7 @@ class Logins(unittest.TestCase):
         if json.loads(body_of(request))["password"] != "right":
             return refused
         self.valid = "token"
-        return 200, {}, json.dumps({"token": "token", "expiresInMs": 900_000}).encode()
+        return 200, OK[1], json.dumps({"token": "token", "expiresInMs": 900_000}).encode()
 
     def client(self, password):
         return RingKv(self.url, ca_file=CLUSTER["ca"], user="ada", password=password)

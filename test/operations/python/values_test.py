@@ -2,6 +2,11 @@
 
 import ast
 import enum
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
 import unittest
 import uuid
 
@@ -23,44 +28,61 @@ class Values(unittest.TestCase):
             self.assertEqual([row["key"], change["key"]], [key] * 2)
         self.assertEqual(kv.transact(add(2**53 + 1, "sum"))["results"][0]["value"], 2**53 + 1)
 
-    def test_a_document_that_is_read_and_put_stays_a_document(self):
+    def test_a_value_that_is_written_back_with_its_context_keeps_its_type(self):
         kv = admin()
-        documents = [{"int": "5"}, {"bytes": "AA=="}, {"json": 1}, [1, "a"], [], 5, "5", True]
+        documents = [{"int": "5"}, {"bytes": "2048"}, {"json": 1}, [1, "a"], [], 5, "5", True, None]
         documents += [{"n": 2**53 + 1, "x": 1.2345678901234567e20, "deep": {"int": "5"}}, 0.1]
-        for at, document in enumerate(documents):
-            key = f"document:{at}"
-            merged = kv.merge(key, kv.get(key)[1], document)
-            self.assertEqual(merged["value"], {"json": document})
-            self.assertEqual(kv.get(key)[0], document)
-            kv.transact(put("copy", kv.get(key)[0]))
-            row = kv.transact({"then": [{"op": "get", "key": "copy"}]})["results"][0]
-            self.assertEqual(row["value"], {"json": document})
+        cases = [(it, "json") for it in documents]
+        cases += [(5, "int"), ("5", "string"), ([1, "a"], "list"), (b"5", "bytes")]
+        for at, (value, kind) in enumerate(cases):
+            key = f"back:{at}"
+
+            def check(result, value=value, kind=kind):
+                wanted = (value, type(value), kind)
+                self.assertEqual((result["value"], type(result["value"]), result["type"]), wanted)
+                return result["context"]
+
+            first = kv.put(key, value, type=kind)
+            merged = kv.merge(key, first["context"], value)
+            check(merged)
+            kv.put(key, value, if_match=check(merged["stored"]))
+            step = {"op": "put", "key": key, "value": value, "context": check(vars(kv.read(key)))}
+            context = kv.transact({"then": [step], "contexts": True})["results"][0]["context"]
+            kv.merge(key, context, kv.get(key)[0])
+            check(kv.transact({"then": [{"op": "get", "key": key}]})["results"][0])
+            self.assertEqual({row.type for row in kv.history(key).rows}, {kind})
+            check(next(kv.watch(key=key, after=first["timestamp"])))
+
+    def test_every_write_gives_a_value_the_same_type(self):
+        kv = admin()
+        cases = [("5", "string"), (5, "int"), (b"5", "bytes"), ([], "list"), ([1, b""], "list")]
+        dicts = [{"int": "5"}, {"bytes": "2048"}, {"json": 1}, [{"int": "5"}]]
+        cases += [(it, "json") for it in [*dicts, [True], True, 0.5]]
+        for at, (value, kind) in enumerate(cases):
+            keys = [f"typed:{at}:{call}" for call in range(3)]
+            kv.put(keys[0], value)
+            kv.merge(keys[1], kv.read(keys[1]).context, value)
+            self.assertTrue(
+                kv.transact({"if": [{"key": keys[0], "value": value}], **put(keys[2], value)})[
+                    "succeeded"
+                ]
+            )
+            for row in map(kv.read, keys):
+                self.assertEqual((row.value, type(row.value), row.type), (value, type(value), kind))
 
     def test_bad_input_is_refused(self):
         kv = admin()
         for value in [{"a": b"x"}, [b"x", 1.5]]:
             self.assertRaises(TypeError, kv.transact, put("bad", value))
-        for value in [2**63, "\ud800", float("nan")]:
+        for value in [2**63, {"n": 2**64 + 1}, "\ud800", float("nan")]:
             self.assertRaisesRegex(RingKvError, "INVALID_ARG", kv.transact, put("bad", value))
         self.assertRaisesRegex(RingKvError, "TOO_LARGE", kv.transact, put("bad", "x" * (17 << 20)))
         self.assertIsNone(kv.get("bad")[0])
         for urls in [[], ["db1:7600"], ["https://ada:secret@db1"]]:
             self.assertRaises(ValueError, RingKv, urls)
 
-    def test_put_stores_the_type_that_read_reports(self):
+    def test_a_value_must_fit_the_type_that_is_given(self):
         kv = admin()
-        cases = [("5", "string"), (5, "int"), (b"5", "bytes"), ([], "list"), ([1, b""], "list")]
-        cases += [(it, "json") for it in [{"int": "5"}, {"json": 1}, [{"a": 1}], [True], True, 0.5]]
-        for value, kind in cases:
-            kv.put("typed", value)
-            row = kv.read("typed")
-            self.assertEqual((row.value, type(row.value), row.type), (value, type(value), kind))
-        for document in [None, 5, "5", [1]]:
-            kv.put("typed", document, type="json")
-            kv.put("typed", kv.get("typed")[0], type="json" if document is None else None)
-            row = kv.read("typed")
-            self.assertEqual((row.value, type(row.value)), (document, type(document)))
-            self.assertEqual(row.type, "json")
         for value, kind in [
             (None, None),
             ("5", "int"),
@@ -98,6 +120,13 @@ class Values(unittest.TestCase):
                 self.assertRaisesRegex(TypeError, "a key must be", call, key)
         for call in [kv.watch, kv.count, lambda prefix: next(kv.scan(prefix))]:
             self.assertRaisesRegex(TypeError, "a key must be", call, 5)
+
+    def test_the_package_does_not_hide_generated_grpc_code(self):
+        with tempfile.TemporaryDirectory() as directory:
+            os.makedirs(f"{directory}/ringkv/v1")
+            pathlib.Path(directory, "ringkv/v1/kv_pb2.py").touch()
+            program = "import ringkv.v1.kv_pb2; from ringkv import RingKv"
+            subprocess.run([sys.executable, "-S", "-B", "-c", program], cwd=directory, check=True)
 
 
 class Exchange(unittest.TestCase):
