@@ -8,7 +8,8 @@ import { createServer, request, type Server } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { nodeFiles } from '../../src/local-cluster/dev-certificates.ts'
+import { RingKv } from '../../src/client/index.ts'
+import { nodeFiles, userFiles } from '../../src/local-cluster/dev-certificates.ts'
 import { Child } from '../e2e/harness/child.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 import { freeBasePort, freePorts } from '../e2e/harness/ports.ts'
@@ -26,6 +27,7 @@ describe('the nginx configuration of the HTTP reference', () => {
   const relays: Server[] = []
   let dev: Child | undefined
   let apiPorts: number[]
+  let grpcPort: number
   let proxy: number
   let credentials: Headers = {}
 
@@ -38,6 +40,7 @@ describe('the nginx configuration of the HTTP reference', () => {
     const user = kvctl('user', 'add', 'ada', '--role', 'root', '--password')
     user.endInput(`${PASSWORD}\n`)
     assert.equal((await user.exit()).code, 0, user.stderr)
+    grpcPort = basePort + 1
     apiPorts = [basePort + 201, basePort + 202]
     proxy = await startNginx(apiPorts)
     const login = JSON.stringify({ user: 'ada', password: PASSWORD })
@@ -146,6 +149,27 @@ describe('the nginx configuration of the HTTP reference', () => {
     const body = JSON.stringify({ then }).padEnd(16 << 20)
     assert.equal((await send(proxy, 'POST /txn', body)).status, 200)
     assert.ok((await send(proxy, 'GET /keys/big3')).body === value)
+  })
+
+  it('passes the context of a key that has a full clock of the longest names', async () => {
+    const tls = userFiles(join(directory, 'data'))
+    for (let device = 0; device < 64; device++) {
+      const actor = `${device}`.padEnd(64, '-')
+      const kv = await RingKv.connect([`${HOST}:${grpcPort}`], { tls, actor })
+      try {
+        const session = kv.offlineSession()
+        await session.fetch(kv, ['board'])
+        session.mergePatch('board', { [device]: 'done' })
+        await session.commit(kv)
+      } finally {
+        await kv.close()
+      }
+    }
+    const response = (await open(proxy, 'GET /keys/board')).resume()
+    const context = String(response.headers['ringkv-context'])
+    assert.deepEqual([response.statusCode, context.length > 5000], [200, true])
+    const written = await send(proxy, 'PUT /keys/board', 'v', { 'if-match': `"${context}"` })
+    assert.equal(written.status, 200)
   })
 
   it('delivers each event of a watch while the stream is open', async () => {
