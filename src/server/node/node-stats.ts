@@ -50,6 +50,7 @@ export class NodeStats {
       local: store,
       hasReplica: (shard) => store.replica(shard) !== undefined,
       isLive: (node) => peers.isLive(node),
+      isInMinority: () => peers.isInMinority,
     }
   }
 
