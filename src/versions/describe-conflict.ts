@@ -44,34 +44,51 @@ export function describeConflict(
   keyText: string,
   words: ConflictWords = SDK_WORDS,
 ): string {
-  const { relation, reason } = explanation
+  const { relation, reason, base } = explanation
+  const summary = summarizeConflict(explanation, words)
   const resolved = reason === 'RESOLVED'
   const key = `"${printable(keyText)}"`
   const lines = [
-    resolved
-      ? `Resolved conflict on ${key}: ${HEADLINES[relation]}.`
-      : `CONFLICT on ${key}: ${HEADLINES[relation]}.`,
+    `${resolved ? 'Resolved conflict' : 'CONFLICT'} on ${key}: ${summary.headline}.`,
     '',
-    ...describeSides(explanation, words),
+    ...SIDES.flatMap((name) => describeSide(name, summary.sides[name], base, words)),
     '',
     ...describeUnseenWrites(explanation),
     `  relation  ${relation}`,
-    `  reason    ${reason}: ${describeReason(explanation)}`,
-    ...describeOverlap(explanation),
+    `  reason    ${reason}: ${summary.reason}`,
+    ...summary.overlap.map((line) => `            ${line}`),
+    ...(explanation.detail?.kind === 'fields' ? describeFields(explanation.detail) : []),
   ]
-  if (!resolved)
-    lines.push('', 'What you can do:', ...adviceOf(explanation, words).map((one) => `  - ${one}`))
+  if (!resolved) lines.push('', 'What you can do:', ...summary.advice.map((one) => `  - ${one}`))
   return lines.join('\n')
+}
+
+const SIDES = ['base', 'theirs', 'mine'] as const
+
+interface SideSummary {
+  readonly side: ConflictSide | undefined
+  /** Who wrote the side and when; without a side, why there is none. */
+  readonly origin: string
+}
+
+interface ConflictSummary {
+  readonly headline: string
+  readonly sides: Readonly<Record<(typeof SIDES)[number], SideSummary>>
+  readonly reason: string
+  readonly overlap: readonly string[]
+  readonly advice: readonly string[]
 }
 
 /** The sentences of `describeConflict`, for a display that lays out the sides itself. */
 export function summarizeConflict(
   explanation: ConflictExplanation,
   words: ConflictWords,
-): { readonly headline: string; readonly reason: string; readonly advice: readonly string[] } {
+): ConflictSummary {
   return {
     headline: HEADLINES[explanation.relation],
+    sides: summarizeSides(explanation),
     reason: describeReason(explanation),
+    overlap: describeOverlap(explanation),
     advice: adviceOf(explanation, words),
   }
 }
@@ -85,7 +102,7 @@ const HEADLINES: Record<ConflictRelation, string> = {
 
 // ---- the sides ----------------------------------------------------------------------------------
 
-function describeSides(explanation: ConflictExplanation, words: ConflictWords): string[] {
+function summarizeSides(explanation: ConflictExplanation): ConflictSummary['sides'] {
   const { relation, reason, base, theirs, mine } = explanation
   const noBase = sawNoValue(explanation) ? '(absent)' : '(unknown)'
   const by = (author: string): string => (author === '' ? '' : ` by ${quoted(author)}`)
@@ -102,11 +119,11 @@ function describeSides(explanation: ConflictExplanation, words: ConflictWords): 
     base?.value !== undefined && theirs?.timestamp === base.timestamp && theirs.value === undefined
   const stored = hasExpired ? undefined : theirs
   const noStored = hasExpired ? '(expired)' : NO_VERSION
-  return [
-    ...describeSide('base', base, base && written(base), noBase, base, words),
-    ...describeSide('theirs', stored, stored && written(stored), noStored, base, words),
-    ...describeSide('mine', mine, made, '', base, words),
-  ]
+  return {
+    base: { side: base, origin: base ? written(base) : noBase },
+    theirs: { side: stored, origin: stored ? written(stored) : noStored },
+    mine: { side: mine, origin: made },
+  }
 }
 
 const NO_VERSION = '(the key has no version)'
@@ -126,14 +143,12 @@ function sawNoValue({ relation, reason, mine: { clock } }: ConflictExplanation):
 
 function describeSide(
   name: string,
-  side: ConflictSide | undefined,
-  origin: string | undefined,
-  otherwise: string,
+  { side, origin }: SideSummary,
   base: ConflictSide | undefined,
   { rest }: ConflictWords,
 ): string[] {
   const label = `  ${name.padEnd(8)}`
-  if (side === undefined) return [label + otherwise]
+  if (side === undefined) return [label + origin]
   const margin = ' '.repeat(label.length)
   const cut = side.truncated === true ? ` (truncated; full value: ${rest})` : ''
   // The fields that truncation removed from a document would appear as changes.
@@ -141,7 +156,7 @@ function describeSide(
   const changes = side === base || isPartial ? [] : describeChange(base?.value, side.value)
   return [
     label + describeValue(side.value, VALUE_BYTES_MAX, side.truncated !== true) + cut,
-    margin + (origin ?? ''),
+    margin + origin,
     ...changes.map((change) => `${margin}  ${change}`),
   ]
 }
@@ -242,15 +257,14 @@ const CAUSES: Record<UnknownCause, string> = {
  * known.
  */
 function describeOverlap({ base, detail }: ConflictExplanation): string[] {
-  if (detail?.kind === 'fields') return describeFields(detail)
   if (detail?.kind !== 'overlap') return []
   const { start, end } = detail
   const unit = partsOf(base)?.noun ?? 'element'
-  if (end === start) return [`            both inserted before ${unit} ${start + 1} of the base`]
+  if (end === start) return [`both inserted before ${unit} ${start + 1} of the base`]
   const which = end === start + 1 ? `${unit} ${end}` : `${unit}s ${start + 1} to ${end}`
   return [
-    `            both changed ${which} of the base`,
-    ...shownParts(base, start, end).map((part) => `            | ${part}`),
+    `both changed ${which} of the base`,
+    ...shownParts(base, start, end).map((part) => `| ${part}`),
   ]
 }
 

@@ -78,6 +78,23 @@ describe('console: key listing', () => {
   })
 })
 
+describe('console: the history of a key', () => {
+  it('tells an expiry from a deletion', async () => {
+    const { cluster, kv } = await filled()
+    const types = async () => {
+      const ref = { keyspace: 'default', key: 'j' }
+      const { history } = await cluster.waitFor(readKey(kv, new Hints('kvctl'), ref))
+      return history.map(({ value }) => value.type)
+    }
+    await cluster.waitFor(kv.delete('j'))
+    await cluster.waitFor(kv.put('j', 'brief', { ttlMs: 100 }))
+    await cluster.time.pass(1000)
+    assert.deepEqual(await types(), ['expired', 'deleted', 'string'])
+    await cluster.waitFor(kv.put('j', 1n))
+    assert.deepEqual(await types(), ['int', 'expired', 'deleted', 'string'])
+  })
+})
+
 describe('console: documents', () => {
   it('are shown exactly and as safe JSON, indented only on their own', async () => {
     const { cluster, kv, list } = await filled()

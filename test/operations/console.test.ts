@@ -63,6 +63,7 @@ describe('web console', () => {
     page = await browser.newPage({
       viewport: { width: 1440, height: 900 },
       reducedMotion: 'reduce',
+      timezoneId: 'Asia/Kolkata',
     })
     await page.addInitScript(AXE)
     page.on('console', (message) => problems.push(`${message.type()}: ${message.text()}`))
@@ -91,6 +92,9 @@ describe('web console', () => {
     page.locator(within).getByText(text).first().waitFor()
   const rows = (table: string) =>
     page.getByRole('group', { name: table, exact: true }).locator('tbody tr')
+  /** The text of the element that has the focus, or else its tag. */
+  const focused = () =>
+    page.evaluate<string>('document.activeElement.innerText || document.activeElement.tagName')
   const pixels = () => page.evaluate<string>('document.querySelector(".ring canvas").toDataURL()')
 
   /** Fails for browser errors, injected elements, overflow, and serious accessibility findings. */
@@ -179,7 +183,7 @@ describe('web console', () => {
     await assertClean()
     await page.getByRole('link', { name: 'Conflicts of this key' }).click()
     await see(ESCAPED, '.diff td.base')
-    await see(`by ${ESCAPED}`, '.diff th.mine')
+    await see(`by "${HTML}`, '.diff th.mine')
     await see(/999,\d+ more characters/)
     await assertClean(['dark'])
   })
@@ -238,9 +242,105 @@ describe('web console', () => {
     ])
     await assertClean(['light'])
     await kv.put('cart', { ...cart, coupon: 'SPRING' }, { context })
-    await page.reload()
+    // The new conflict is listed, and does not replace the one that is being read.
+    const merged = page.getByRole('link', { name: /Merged/ })
+    await merged.waitFor()
+    await see('Mine was rejected')
+    await merged.click()
     await see('Both changes were merged')
     await see(/"coupon": "SPRING",[^]*"qty": 2/, '.value')
+  })
+
+  it('explains a conflict under lww with its base, the clock of the result and the winner', async () => {
+    await kv.put('day', 'Monday')
+    const phone = kv.offlineSession()
+    await phone.fetch(kv, ['day'])
+    await kv.put('day', 'Tuesday')
+    const stored = (await kv.get('day'))!.timestamp
+    await eventually('the clock has advanced', () => Date.now() * 1000 > stored + 100_000)
+    phone.put('day', 'Friday', { onConflict: 'lww' })
+    await phone.commit(kv)
+    await open('conflicts?key=day')
+    await see('Monday', '.diff td.base')
+    await see(/^store /, '.diff tfoot .base')
+    await see('Mine won: it was made later', '.result')
+    const utc = new Date(Math.floor(stored / 1000)).toISOString().slice(11, 23)
+    await see(new RegExp(`${utc}\\d{3} UTC`), '.result .clock')
+    await see('Friday', '.result .value')
+    await assertClean(['light'])
+  })
+
+  it('reads an open key again with its list, and tells an expiry from a deletion', async () => {
+    const list = page.getByRole('button', { name: 'List' })
+    const link = rows('Keys').getByRole('link', { name: 'fresh' })
+    await kv.put('fresh', 'first')
+    await open('data?prefix=fresh&key=fresh')
+    await see('first', '.value')
+    for (const [value, control] of [
+      ['second', list],
+      ['third', link],
+    ] as const) {
+      await kv.put('fresh', value)
+      await control.click()
+      await see(value, '.value')
+      await see(value, '.keys')
+    }
+    await kv.delete('fresh')
+    await list.click()
+    await see('This key was deleted at')
+    await kv.put('fresh', 'brief', { ttlMs: 1 })
+    await eventually('the value expires', async () => !(await kv.get('fresh')))
+    await list.click()
+    await see('The value expired at')
+    const [newest, older] = await rows('History').allInnerTexts()
+    assert.match(`${newest} / ${older}`, /expired[^]* \/ [^]*deleted/)
+    await assertClean(['light'])
+  })
+
+  it('shows whole keys in a narrow window, and takes the keyboard to a card and back', async () => {
+    const name = 'wide:customers/europe/2027/orders/  00  spaced'
+    const others = Array.from({ length: 30 }, (_, at) => `wide:z${at}`)
+    await Promise.all([name, ...others].map((key) => kv.put(key, 'two  spaces')))
+    await page.setViewportSize({ width: 420, height: 700 })
+    try {
+      await open('data')
+      await page.getByLabel('Key prefix').fill('wide:')
+      await page.keyboard.press('Enter')
+      await see('31 shown')
+      assert.equal(await focused(), 'INPUT')
+      for (const key of ['Tab', 'Tab', 'Tab']) await page.keyboard.press(key)
+      assert.equal(await focused(), name)
+      const isCut = '(e => e.scrollWidth > e.clientWidth || e.scrollHeight > e.clientHeight)'
+      assert.equal(
+        await page.evaluate(`${isCut}(document.querySelector(".keys .key-name"))`),
+        false,
+      )
+      assert.equal(await page.locator('.keys .preview').first().innerText(), 'two  spaces')
+      await page.keyboard.press('Enter')
+      await see('two spaces', '.value')
+      await eventually('the value is in view', async () => {
+        const { y, height } = (await page.locator('.value').boundingBox())!
+        return y > 0 && y + height < 700
+      })
+      await page.keyboard.press('Tab')
+      assert.equal(await focused(), 'Conflicts of this key')
+      await assertClean(['light'])
+      await page.keyboard.press('Escape')
+      await page.locator('.card.key').waitFor({ state: 'detached' })
+      assert.equal(await focused(), name)
+      const { context } = (await kv.get(name))!
+      await kv.put(name, 'theirs')
+      await assert.rejects(kv.put(name, 'mine', { context }), isConflict)
+      await open('conflicts')
+      await page.locator('.picker').getByRole('link', { name: 'wide:' }).click()
+      await see('theirs', '.diff td.theirs')
+      await eventually('the conflict is in view', async () => {
+        return (await page.locator('.card.conflict').boundingBox())!.y < 350
+      })
+      await assertClean(['light'])
+    } finally {
+      await page.setViewportSize({ width: 1440, height: 900 })
+    }
   })
 
   it('says how to define a collection, lists its indexes, and pages through a query', async () => {
@@ -269,9 +369,17 @@ describe('web console', () => {
     await page.getByRole('button', { name: 'Next' }).click()
     await see('20 shown')
     assert.match(await rows('Documents').last().innerText(), /^issue:10\s/)
+    assert.equal(await focused(), 'Next')
+    await rows('Documents').last().getByRole('link').click()
+    await see('"number": 10', '.value')
+    await page.goBack()
+    await see('20 shown')
+    await page.getByRole('button', { name: 'Previous' }).click()
+    await see('issue:129')
     await page.getByLabel('or from').fill('[1,')
-    await page.getByRole('button', { name: 'Run' }).click()
+    await page.keyboard.press('Enter')
     await see('INVALID_ARGUMENT')
+    assert.equal(await focused(), 'INPUT')
     await kv.deletePrefix('issue:')
   })
 
@@ -408,12 +516,20 @@ describe('web console', () => {
       await open('data?key=private:a')
       await see('PERMISSION_DENIED')
       await assertClean(['light'])
+      const { context } = await kv.put('public:b', 'base')
+      await kv.put('public:b', 'theirs')
+      await kv.put('public:b', 'mine', { context: context!, onConflict: 'lww' })
+      await open('conflicts?key=public:b')
+      await see('base', '.diff td.base')
+      await open('conflicts?key=private:a')
+      await see('PERMISSION_DENIED')
 
       await admin.call('ChangeRole', { name: 'public', grant: [{ name: 'observe' }] })
       await open('data')
       await underLoad(() => rows('Hot keys').getByText('hidden').first().waitFor())
       await open('conflicts')
-      await see('No recent conflicts')
+      await see('public:b', '.picker')
+      assert.deepEqual(await page.locator('.picker .key-name').allInnerTexts(), ['public:b'])
       const slow = [1, 2, 3].map((id) => `slowRequests?node=${id}`)
       for (const route of ['hotKeys', 'conflictedKeys', 'findings', ...slow]) {
         assert.doesNotMatch(await (await fetch(`${url}api/${route}`)).text(), /onerror|example:/)
@@ -476,13 +592,50 @@ describe('web console', () => {
     await assertClean(['light'])
   })
 
+  it('says what is unavailable with two of five nodes killed, and recovers by itself', async () => {
+    await admin.call('ChangeSettings', { settings: [{ name: 'rebalancePaused', value: 1 }] })
+    for (let count = (await admin.list('nodes')).length; count < 5; count++) {
+      await kvctl(['dev', 'join']).waitForOutput('ctrl-C')
+    }
+    await eventually('no replica moves', async () => (await admin.list('operators')).length === 0)
+    await kv.put('outage', 'back again')
+    await assert.rejects(kv.put('outage', 'other', { ifAbsent: true }), isConflict)
+    const { shard } = (await admin.call('ListConflicts', { limit: 1 })).keys[0]!
+    const { replicas } = (await admin.list('shards')).find((each) => each.shard === shard)!
+    // These are among the first three nodes, which `dev` can restart.
+    const victims = replicas!
+      .map(({ node }) => node!)
+      .sort()
+      .slice(0, 2)
+    await open('overview')
+    await see('5 / 5')
+    for (const id of victims) process.kill(pidOf(id), 'SIGKILL')
+    await see('3 / 5')
+    await see('Some data is unavailable')
+    const status = kvctl(['status'])
+    assert.equal((await status.exit()).code, 6)
+    assert.match(status.stdout, /^cluster .* unavailable$/m)
+    await open(`ring?shard=${shard}`)
+    await see('This shard has no quorum', '.shard')
+    await see('unavailable', '.ring-legend')
+    await open('conflicts')
+    await see(/Keys may be missing: no leader responded for \d+ shard/)
+    await open('data?prefix=outage')
+    await see(/Not available|The search took too long/)
+    await assertClean(['light'])
+    dev.type('r\n')
+    await see('back again', '.keys')
+    await open('ring')
+    await see('on 5 nodes')
+  })
+
   it('says that the cluster is down, and keeps showing its last state', async () => {
-    for (const id of [1, 2, 3, 4]) {
+    for (const id of [1, 2, 3, 4, 5]) {
       process.kill(pidOf(id), 'SIGKILL')
     }
     await see('The cluster is down or cannot be reached')
     await see('This is the last known state')
-    await see('on 4 nodes')
+    await see('on 5 nodes')
     await assertClean(['light'])
   })
 })

@@ -4,8 +4,7 @@
  */
 
 /**
- * `unavailable` = some shard has no leader. `unknown` = the responding node reaches too few others
- * to know.
+ * `unavailable` = some shard has no leader. `unknown` = the responding node cannot tell.
  */
 export type Health = 'healthy' | 'degraded' | 'unavailable' | 'unknown'
 
@@ -116,7 +115,9 @@ export interface Traffic {
 /** Number of tokens on the hash ring. */
 export const RING_TOKENS = 2 ** 32
 
-export type ShardState = 'healthy' | 'moving' | 'under-replicated' | 'unknown' | 'leaderless'
+/** `leaderless` ends with an election. `unavailable` = too few voters are up to hold one. */
+export type ShardState =
+  'healthy' | 'moving' | 'under-replicated' | 'unknown' | 'leaderless' | 'unavailable'
 
 export interface Replica {
   readonly node: number

@@ -19,7 +19,7 @@ export interface KeyspaceRow {
 }
 
 export interface ShownValue {
-  readonly type: 'string' | 'bytes' | 'int' | 'list' | 'json' | 'deleted'
+  readonly type: 'string' | 'bytes' | 'int' | 'list' | 'json' | 'deleted' | 'expired'
   readonly text: string
   readonly bytes: number
   /** `text` is only the beginning of the value. */
@@ -73,6 +73,8 @@ export interface QueryResult {
 export interface ClockEntry {
   readonly actor: string
   readonly counter: number
+  /** In a conflict: the other side has not seen this entry, or may have pruned it. */
+  readonly mark?: 'unseen' | 'uncertain'
 }
 
 export interface Version {
@@ -95,7 +97,7 @@ export interface FieldChanges {
 }
 
 export interface KeyDetail {
-  /** Null if the key has no value. */
+  /** Null if the key has no value. The first of `history` then says why. */
   readonly current: Version | null
   /** Newest first. `changes` is null unless a version and the next in the list are documents. */
   readonly history: readonly (Version & { readonly changes: FieldChanges | null })[]
@@ -119,10 +121,25 @@ export interface HotKey {
   readonly conflicts: number
 }
 
+export interface HotKeys {
+  readonly keys: readonly HotKey[]
+  /** The number of nodes that did not report. */
+  readonly missingNodes: number
+}
+
 export interface ConflictedKey extends KeyRef {
   /** Time of the latest conflict. */
   readonly at: number
   readonly count: number
+}
+
+export interface ConflictedKeys {
+  /** Newest first. */
+  readonly keys: readonly ConflictedKey[]
+  /** Older conflicts of other keys exist. */
+  readonly hasMore: boolean
+  /** The number of shards for which no leader has responded, so that their keys may be missing. */
+  readonly missingShards: number
 }
 
 export type Outcome = 'rejected' | 'merged' | 'won' | 'lost' | 'applied'
@@ -148,12 +165,15 @@ export interface DiffBlock {
 }
 
 export interface ConflictSide {
-  readonly timestamp: number
-  readonly author: string
-  readonly type: ShownValue['type']
+  /** Who wrote it and when, or why there is no value. */
+  readonly origin: string
+  /** Null = there is no version. */
+  readonly type: ShownValue['type'] | null
   /** The conflict log has only the beginning of the value. */
-  readonly isTruncated: boolean
-  readonly clock: readonly ClockEntry[]
+  readonly isPreview: boolean
+  /** Null = not known. */
+  readonly clock: readonly ClockEntry[] | null
+  readonly clockDropped: number
 }
 
 /** A field of a document that could not be merged. Its values are JSON; null = absent. */
@@ -162,7 +182,8 @@ export interface ConflictField {
   readonly base: string | null
   readonly theirs: string | null
   readonly mine: string | null
-  readonly isTruncated: boolean
+  /** The values are only beginnings. */
+  readonly isPreview: boolean
 }
 
 export interface ConflictDetail {
@@ -173,15 +194,19 @@ export interface ConflictDetail {
   readonly reasonCode: string
   readonly reason: string
   readonly advice: readonly string[]
-  readonly base: ConflictSide | null
-  readonly theirs: ConflictSide | null
+  /** The part of a list or text that both sides changed. */
+  readonly overlap: readonly string[]
+  /** What follows from the vector clocks, and under `lww` why the winner won. */
+  readonly verdict: readonly string[]
+  readonly base: ConflictSide
+  readonly theirs: ConflictSide
   readonly mine: ConflictSide
   readonly diff: readonly DiffBlock[]
   readonly fields: readonly ConflictField[]
   /** The number of further conflicting fields. */
   readonly moreFields: number
-  /** The result of a merge. */
-  readonly merged: ShownValue | null
+  /** The version that resolved the conflict. */
+  readonly result: Pick<Version, 'value' | 'clock' | 'clockDropped'> | null
   /** The command that explains this conflict. */
   readonly command: string
 }

@@ -50,8 +50,8 @@ export interface Routes {
   readonly key: data.KeyDetail
   readonly collections: readonly data.CollectionRow[]
   readonly query: data.QueryResult
-  readonly hotKeys: readonly data.HotKey[]
-  readonly conflictedKeys: readonly data.ConflictedKey[]
+  readonly hotKeys: data.HotKeys
+  readonly conflictedKeys: data.ConflictedKeys
   readonly conflicts: readonly data.ConflictRow[]
   readonly conflict: data.ConflictDetail
 }

@@ -1,10 +1,11 @@
 /** What the console needs from the program that runs it. */
 import type { Hints } from '../../base/hints.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
-import type { Conflict, RingKvClient } from '../../client/index.ts'
+import type { ConflictSide, LoggedConflict, RingKvClient } from '../../client/index.ts'
 import { type AdminFields, type AdminRead, type AdminResponse } from '../../net/wire/admin-calls.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ConflictWords } from '../../versions/conflict-advice.ts'
+import type { Dot } from '../../versions/version.ts'
 import type { Finding } from '../api/cluster.ts'
 import type { Setup } from '../api/routes.ts'
 
@@ -27,6 +28,24 @@ export interface ClusterMap {
   readonly shards: readonly wire.ShardInfo.$Properties[]
 }
 
+/** The explanation of `kvctl why`. */
+export type Explainer = (
+  kv: KeyReader,
+  logged: LoggedConflict,
+) => Promise<{
+  /** With the base from the key's history, if the log lacks it. */
+  readonly conflict: LoggedConflict
+  /** The version that resolved the conflict. */
+  readonly result: ConflictSide | undefined
+  readonly words: ConflictWords
+  /** The clock of each side. The other side lacks an entry (`*`), or may have pruned it (`?`). */
+  readonly rows: readonly {
+    readonly name: string
+    readonly entries: readonly (Dot & { readonly mark: '*' | '?' | '' })[]
+  }[]
+  readonly verdict: readonly string[]
+}>
+
 export interface Source {
   readonly admin: AdminReader
   /** Connects on first use. */
@@ -41,6 +60,5 @@ export interface Source {
   readonly diagnose: (map: ClusterMap) => Promise<readonly Finding[]>
   /** The kinds of the findings of `kvctl doctor` for one backup. */
   readonly backupFindings: (backup: wire.BackupInfo.$Properties) => readonly string[]
-  /** The advice of `kvctl why` for the conflict logged at `at`. */
-  readonly conflictWords: (conflict: Conflict, at: number) => ConflictWords
+  readonly explain: Explainer
 }

@@ -9,7 +9,8 @@ import { SHARDS } from '../../../src/cli/kvctl/layouts/shard.ts'
 import type { Layout } from '../../../src/cli/kvctl/output/output.ts'
 import { nodeRowsOf } from '../../../src/console/server/cluster/nodes.ts'
 import { overviewOf } from '../../../src/console/server/cluster/overview.ts'
-import { readMap, snapshotOf } from '../../../src/console/server/cluster/snapshot.ts'
+import { healthOf, readMap, snapshotOf } from '../../../src/console/server/cluster/snapshot.ts'
+import { readConflictedKeys } from '../../../src/console/server/keys/conflicts.ts'
 import { CallFailed } from '../../../src/net/peer/transport.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 
@@ -76,6 +77,44 @@ describe('the status of a cluster', () => {
     const status = await cluster.waitFor(new RigAdmin(cluster, survivor).call('Status'))
     assert.equal(status.shardsWithLeader, 0)
   })
+
+  for (const dead of [
+    [1, 2],
+    [2, 4],
+    [4, 5],
+    [1, 2, 3],
+  ]) {
+    it(`shows the shards without a quorum through every node, with ${dead.join(', ')} of 5 dead`, async () => {
+      const cluster = await RigCluster.started({
+        nodes: 5,
+        settings: { initialShards: 10, raftHibernateAfter: 1_000 },
+      })
+      await cluster.time.pass(10_000)
+      for (const id of dead) cluster.crash(id)
+      await cluster.time.pass(8_000)
+      // The survivors of three failures cannot tell them from their own isolation.
+      const word = dead.length === 2 ? 'unavailable' : 'unknown'
+      for (const survivor of cluster.running) {
+        const admin = new RigAdmin(cluster, survivor)
+        const { map, shards } = snapshotOf(await cluster.waitFor(readMap(admin)))
+        const lost = shards.filter(
+          ({ replicas }) => replicas.filter(({ node }) => dead.includes(node!)).length >= 2,
+        )
+        assert.ok(lost.length > 0)
+        assert.equal(healthOf(map.status, []), word)
+        assert.deepEqual(
+          shards.filter(({ leader }) => leader === 0),
+          lost,
+        )
+        assert.deepEqual(
+          shards.filter(({ state }) => state === word),
+          lost,
+        )
+        const { missingShards } = await cluster.waitFor(readConflictedKeys(admin, shards))
+        assert.equal(missingShards, lost.length)
+      }
+    })
+  }
 
   it('shows sizes as unknown without placement, and as 0 in an empty cluster', async () => {
     const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })

@@ -18,7 +18,7 @@ import { consoleAssets } from '../console-assets.ts'
 import { findingsOfBackup } from '../../../doctor/backup-findings.ts'
 import { diagnose } from '../../../doctor/diagnose.ts'
 import type { Finding } from '../../../doctor/finding.ts'
-import { conflictWords } from '../keys/conflict-text.ts'
+import { explainerOf } from '../keys/conflict-text.ts'
 import { exampleCommands } from './examples.ts'
 
 export interface ConsoleOptions {
@@ -58,7 +58,7 @@ export async function launchConsole(options: ConsoleOptions): Promise<ConsoleSer
       return findings.slice(0, FINDINGS_SHOWN).map((finding) => shownFinding(finding, hints))
     },
     backupFindings: (backup) => findingsOfBackup(backup).map(({ kind }) => kind),
-    conflictWords: (conflict, at) => conflictWords(conflict, hints, at),
+    explain: explainerOf(hints),
   }
   const server = await startConsole(source, consoleAssets(), port).catch((error: unknown) => {
     const { syscall, code, message } = error as NodeJS.ErrnoException

@@ -49,8 +49,8 @@ interface Row {
 }
 
 /** A table with a row for each side and a column for each actor, and what follows from it. */
-export function clockTable(conflict: LoggedConflict): string[] {
-  const rows = rowsOf(conflict)
+export function clockTable(conflict: LoggedConflict, result?: ConflictSide): string[] {
+  const { rows, verdict } = explainClocks(conflict, result)
   const actors = actorsByRelevance(rows)
   const shown = actors.slice(0, TIME_COLUMNS_MAX - Number(hasPruned(rows))).sort(storeFirst)
   const footnoted = shown.filter((actor) => !FITTING_NAME.test(describeActor(actor)))
@@ -64,12 +64,26 @@ export function clockTable(conflict: LoggedConflict): string[] {
     ...footnoted.map((actor) => `${titleOf(actor)} ${describeActor(actor)}`),
     ...(hidden.length === 0 ? [] : [rest]),
     '',
-    ...verdictOf(conflict, rows),
-    ...winnerOf(conflict),
+    ...verdict,
   ]
 }
 
-function rowsOf({ relation, base, theirs, mine, merged }: LoggedConflict): Row[] {
+/**
+ * The marked clocks of a conflict, and what follows from them. The web console shows them too.
+ * @param result the version that `lww` stored
+ */
+export function explainClocks(
+  conflict: LoggedConflict,
+  result: ConflictSide | undefined,
+): { rows: Row[]; verdict: string[] } {
+  const rows = rowsOf(conflict, result)
+  return { rows, verdict: [...verdictOf(conflict, rows), ...winnerOf(conflict)] }
+}
+
+function rowsOf(
+  { relation, base, theirs, mine, merged }: LoggedConflict,
+  result: ConflictSide | undefined,
+): Row[] {
   const isCompared = relation === 'STALE' || relation === 'CONCURRENT'
   const row = (name: string, side: ConflictSide | undefined, other?: ConflictSide): Row[] => {
     if (side === undefined) return []
@@ -86,6 +100,7 @@ function rowsOf({ relation, base, theirs, mine, merged }: LoggedConflict): Row[]
     // An online write has only the entries of its base, all of which theirs has seen.
     ...row('mine', mine, relation === 'CONCURRENT' ? theirs : undefined),
     ...row('merged', merged),
+    ...row('result', result),
   ]
 }
 

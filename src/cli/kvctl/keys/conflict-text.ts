@@ -1,10 +1,13 @@
 /** Formats conflicts for kvctl: the explanation from src/versions, with next steps as commands. */
 import { quotedWord, type HintOptions, type Hints } from '../../../base/hints.ts'
+import type { Explainer } from '../../../console/server/source.ts'
 import { describeConflict, displayedValue, type Conflict } from '../../../client/wire/conflicts.ts'
 import { isDocument } from '../../../client/wire/documents.ts'
 import type { Value } from '../../../client/wire/values.ts'
 import type { ConflictWords } from '../../../versions/conflict-advice.ts'
 import { keyspaceFlag } from '../common/hints.ts'
+import { explainClocks } from './clock-text.ts'
+import { baseFromHistory, resultFromHistory } from './seen-writes.ts'
 import { nameOfKey } from '../../../syntax/key-names.ts'
 
 /** Longest context, in bytes, that is shown as part of a command to copy. */
@@ -19,8 +22,18 @@ export function explainConflict(
   return describeConflict(conflict, conflictWords(conflict, hints, at))
 }
 
+/** Gives the web console what `kvctl why --at` prints. */
+export function explainerOf(hints: Hints): Explainer {
+  return async (kv, logged) => {
+    const conflict = { ...logged, base: (await baseFromHistory(kv, logged, true)) ?? logged.base }
+    const result = await resultFromHistory(kv, logged)
+    const words = conflictWords(conflict, hints, logged.at)
+    return { conflict, result: logged.merged ?? result, words, ...explainClocks(conflict, result) }
+  }
+}
+
 /** The advice for a conflict, as kvctl commands. */
-export function conflictWords(conflict: Conflict, hints: Hints, at: number): ConflictWords {
+function conflictWords(conflict: Conflict, hints: Hints, at: number): ConflictWords {
   const { newestContext } = conflict
   const key = nameOfKey(conflict.keyBytes)
   const keyspace = keyspaceFlag(conflict.keyspace)

@@ -1,4 +1,4 @@
-/** What a side of a logged conflict had seen: single writes, and its base version. */
+/** What a side of a logged conflict had seen: single writes, and its base. Also its result. */
 import { ignoring, RingKvError } from '../../../base/errors.ts'
 import type {
   ConflictSide,
@@ -35,12 +35,13 @@ export function hasSeen(side: ConflictSide, { actor, counter }: Dot): boolean | 
  */
 export async function baseFromHistory(
   kv: Pick<RingKvClient, 'history'>,
-  { keyBytes, policy, relation, base, theirs, mine }: LoggedConflict,
+  { keyspace, keyBytes, policy, relation, base, theirs, mine }: LoggedConflict,
   isWhole: boolean,
 ): Promise<ConflictSide | undefined> {
   const isCompared = relation === 'STALE' || relation === 'CONCURRENT'
   const versionAt = async (at: number): Promise<KeyVersion | undefined> =>
-    (await kv.history(keyBytes, { at, limit: 1 }).catch(ignoring('SNAPSHOT_TOO_OLD')))?.versions[0]
+    (await kv.history(keyBytes, { keyspace, at, limit: 1 }).catch(ignoring('SNAPSHOT_TOO_OLD')))
+      ?.versions[0]
   // An offline write brings its base, but does not know who wrote it.
   if (relation === 'CONCURRENT' && base?.author === '' && base.timestamp > 0) {
     const stored = await versionAt(base.timestamp).catch(() => undefined)
@@ -64,6 +65,23 @@ export async function baseFromHistory(
   const kept = whole === undefined || isWhole ? whole : truncateValue(whole, SIDE_BOUNDS.valueBytes)
   const side = { timestamp, author, value: untypedValue(kept), truncated: kept !== whole }
   return withPreview({ ...side, clock: clock.counters, clockDropped: clock.dropped })
+}
+
+/** The version that `lww` stored, which the log lacks. Undefined if the history lacks it too. */
+export async function resultFromHistory(
+  kv: Pick<RingKvClient, 'history'>,
+  { keyspace, keyBytes, outcome, at }: LoggedConflict,
+): Promise<ConflictSide | undefined> {
+  if (outcome !== 'WON' && outcome !== 'LOST') return undefined
+  const history = await kv.history(keyBytes, { keyspace, at, limit: 1 }).catch((error: unknown) => {
+    if (!(error instanceof RingKvError)) throw error
+  })
+  const stored = history?.versions[0]
+  if (stored?.timestamp !== at || stored.clock === undefined) return undefined
+  const { value, author, expiry, clock } = stored
+  if (value === undefined && expiry !== 0) return undefined
+  const clocks = { clock: clock.counters, clockDropped: clock.dropped }
+  return { timestamp: at, value, author, truncated: false, ...clocks }
 }
 
 /**

@@ -18,7 +18,7 @@ import { displayedValue } from '../../../client/wire/conflicts.ts'
 import { typedValue } from '../../../client/wire/values.ts'
 import { clockTable } from './clock-text.ts'
 import { explainConflict } from './conflict-text.ts'
-import { baseFromHistory } from './seen-writes.ts'
+import { baseFromHistory, resultFromHistory } from './seen-writes.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
@@ -59,22 +59,26 @@ Examples:
       const kv = await session.kv()
       const history = await kv.conflicts(key, { limit, ...(at === undefined ? {} : { at }) })
       const bases = new Map<LoggedConflict, ConflictSide | undefined>()
+      const results: typeof bases = new Map()
       for (const conflict of session.output.format === 'name' ? [] : history.conflicts) {
         bases.set(conflict, await baseFromHistory(kv, conflict, at !== undefined))
+        if (!session.output.structured) results.set(conflict, await resultFromHistory(kv, conflict))
       }
-      printHistory(session.output, key, history, bases)
+      printHistory(session.output, key, history, bases, results)
     })
 }
 
 /**
  * Exported for tests.
  * @param bases those that the key's history has, if the log lacks them or their author
+ * @param results the versions that `lww` stored
  */
 export function printHistory(
   output: Output,
   key: KeyInput,
   { conflicts, since }: ConflictHistory,
   bases: ReadonlyMap<LoggedConflict, ConflictSide | undefined> = new Map(),
+  results: typeof bases = new Map(),
 ): void {
   if (output.structured) {
     output.data({
@@ -102,7 +106,7 @@ export function printHistory(
     output.line('')
     output.line(explainConflict(conflict, output.hints, conflict.at))
     output.line('')
-    for (const line of clockTable(conflict)) output.line(line && `  ${line}`)
+    for (const line of clockTable(conflict, results.get(logged))) output.line(line && `  ${line}`)
     for (const line of mergedLines(conflict)) output.line(line)
     output.line('')
   })

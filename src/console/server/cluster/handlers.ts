@@ -54,7 +54,9 @@ export function clusterHandlers(source: Source) {
   const loads = new Cached(allNodesMs, async () => loadsOf(await admin.call('ListShardLoads')))
   const metrics = new Cached(allNodesMs, async () => (await admin.call('ListNodeMetrics')).nodes)
   const hotKeys = new Cached(allNodesMs, () => readHotKeys(admin))
-  const conflictedKeys = new Cached(allNodesMs, () => readConflictedKeys(admin))
+  const conflictedKeys = new Cached(allNodesMs, async () =>
+    readConflictedKeys(admin, (await snapshot.get()).data?.shards ?? []),
+  )
   const backups = new Cached(allNodesMs, () => readBackups(source))
   const nodeQueries = new NodeQueries(admin)
   const findings = new Cached(allNodesMs, async () => {

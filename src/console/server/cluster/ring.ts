@@ -15,6 +15,7 @@ const STATES: readonly ShardState[] = [
   'under-replicated',
   'unknown',
   'leaderless',
+  'unavailable',
 ]
 
 /** Requests per second by shard, without idle shards. */

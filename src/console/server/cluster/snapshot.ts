@@ -97,10 +97,12 @@ function countedShard(
     node.replicas++
     if (id === leader) node.leaders++
   }
+  const voters = replicas.length - learners
   // Without placement the replication factor is unknown.
-  const wanted = replicasWanted || replicas.length - learners
+  const wanted = replicasWanted || voters
   let state: ShardState = 'healthy'
-  if (leader === 0) state = info.leaderUnknown === true ? 'unknown' : 'leaderless'
+  if (info.leaderUnknown === true) state = 'unknown'
+  else if (leader === 0) state = 2 * live > voters ? 'leaderless' : 'unavailable'
   else if (live < wanted) state = 'under-replicated'
   else if (learners > 0) state = 'moving'
   return new Shard(info, state)

@@ -10,26 +10,37 @@ import type {
 import { displayedValue, explanationOf } from '../../../client/wire/conflicts.ts'
 import { stringifyExactly } from '../../../client/wire/documents.ts'
 import { bytesOfName } from '../../../syntax/key-names.ts'
+import { describeActor } from '../../../versions/describe.ts'
 import { summarizeConflict } from '../../../versions/describe-conflict.ts'
 import type * as api from '../../api/data.ts'
 import { shortened } from '../replies.ts'
 import type { AdminReader, KeyReader, Source } from '../source.ts'
-import { diffSides } from './diff.ts'
+import { diffSides, unmarkedSides } from './diff.ts'
 import { keyRefOf } from './keys.ts'
-import { clockEntries, shownValue, textOf, typeOf } from './values.ts'
+import { shownValue, textOf, typeOf } from './values.ts'
 
 const KEYS_SHOWN = 50
 const CONFLICTS_SHOWN = 20
 /** Characters shown of the result of a merge. */
 const MERGED_LENGTH = 4096
 const OUTCOMES = { APPLIED: 'applied', MERGED: 'merged', WON: 'won', LOST: 'lost' } as const
+const MARKS = { '*': { mark: 'unseen' }, '?': { mark: 'uncertain' }, '': {} } as const
 
-export async function readConflictedKeys(admin: AdminReader): Promise<api.ConflictedKey[]> {
-  const { keys } = await admin.call('ListConflicts', { limit: KEYS_SHOWN })
-  return keys.flatMap(({ key, at, count }) => {
-    const readable = keyRefOf(key)
-    return readable === null ? [] : [{ ...readable, at: at ?? 0, count: count ?? 0 }]
-  })
+/** A shard's leader reports its conflicts, so a node that is missing matters only if it leads. */
+export async function readConflictedKeys(
+  admin: AdminReader,
+  shards: readonly { readonly leader: number }[],
+): Promise<api.ConflictedKeys> {
+  const { keys, missing } = await admin.call('ListConflicts', { limit: KEYS_SHOWN + 1 })
+  const silent = new Set([0, ...missing.map(({ node }) => node)])
+  return {
+    keys: keys.slice(0, KEYS_SHOWN).flatMap(({ key, at, count }) => {
+      const readable = keyRefOf(key)
+      return readable === null ? [] : [{ ...readable, at: at ?? 0, count: count ?? 0 }]
+    }),
+    hasMore: keys.length > KEYS_SHOWN,
+    missingShards: shards.filter(({ leader }) => silent.has(leader)).length,
+  }
 }
 
 export async function listConflicts(
@@ -47,39 +58,69 @@ export async function listConflicts(
 }
 
 export async function readConflict(
-  source: Source,
+  source: Pick<Source, 'kv' | 'explain'>,
   { keyspace, key }: api.KeyRef,
   at: number,
 ): Promise<api.ConflictDetail> {
   const kv = await source.kv()
-  const [conflict] = (await kv.conflicts(bytesOfName(key), { keyspace, at })).conflicts
-  if (conflict === undefined) {
+  const [logged] = (await kv.conflicts(bytesOfName(key), { keyspace, at })).conflicts
+  if (logged === undefined) {
     throw new RingKvError('NOT_FOUND', "this conflict is no longer in the shard's conflict log")
   }
-  const { base, theirs, mine, merged, policy, fields = [], fieldCount = 0 } = conflict
-  const words = source.conflictWords(conflict, at)
-  const { headline, reason, advice } = summarizeConflict(explanationOf(conflict), words)
-  const text = (side: ConflictSide | undefined): string => {
-    const value = displayedValue(side)
-    return value === undefined ? '' : textOf(value)
-  }
+  const { conflict, result, words, rows, verdict } = await source.explain(kv, logged)
+  const { policy, fields = [], fieldCount = 0 } = conflict
+  const { sides, ...summary } = summarizeConflict(explanationOf(conflict), words)
+  const clockOf = (name: string, side: ConflictSide | undefined) => ({
+    clock:
+      rows
+        .find((row) => row.name === name)
+        ?.entries.map(({ actor, counter, mark }) => {
+          return { actor: printable(describeActor(actor)), counter, ...MARKS[mark] }
+        }) ?? null,
+    clockDropped: side?.clockDropped ?? 0,
+  })
+  const sideOf = (name: keyof typeof sides): api.ConflictSide => ({
+    origin: printable(sides[name].origin),
+    type: sides[name].side ? typeOf(displayedValue(conflict[name])) : null,
+    isPreview: conflict[name]?.preview !== undefined,
+    ...clockOf(name, conflict[name]),
+  })
   return {
     at,
     policy,
-    headline,
-    reason,
+    headline: summary.headline,
+    reason: summary.reason,
+    overlap: summary.overlap.map(printable),
+    verdict: verdict.map(printable),
+    advice: summary.advice.map(printableLines),
     outcome: outcomeOf(conflict),
     command: words.rest,
     reasonCode: shortened(conflict.reason),
-    advice: advice.map(printableLines),
-    base: base ? sideOf(base) : null,
-    theirs: theirs ? sideOf(theirs) : null,
-    mine: sideOf(mine),
-    diff: diffSides(text(base), text(theirs), text(mine)),
+    base: sideOf('base'),
+    theirs: sideOf('theirs'),
+    mine: sideOf('mine'),
+    diff: diffOf([conflict.base, conflict.theirs, conflict.mine]),
     fields: fields.map(fieldOf),
     moreFields: fieldCount - fields.length,
-    merged: merged ? shownValue(displayedValue(merged), MERGED_LENGTH) : null,
+    result: result
+      ? { value: resultOf(result), ...clockOf(conflict.merged ? 'merged' : 'result', result) }
+      : null,
   }
+}
+
+function diffOf(sides: readonly (ConflictSide | undefined)[]): api.DiffBlock[] {
+  const [base = '', theirs = '', mine = ''] = sides.map((side) => {
+    const value = displayedValue(side)
+    return value === undefined ? '' : textOf(value)
+  })
+  // What a preview lacks would appear as a change.
+  const hasPreview = sides.some((side) => side?.preview !== undefined)
+  return (hasPreview ? unmarkedSides : diffSides)(base, theirs, mine)
+}
+
+function resultOf(merged: ConflictSide): api.ShownValue {
+  const shown = shownValue(displayedValue(merged), MERGED_LENGTH)
+  return { ...shown, isCut: shown.isCut || merged.preview !== undefined }
 }
 
 function fieldOf(field: ConflictField): api.ConflictField {
@@ -92,21 +133,10 @@ function fieldOf(field: ConflictField): api.ConflictField {
     base: text(base),
     theirs: text(theirs),
     mine: text(mine),
-    isTruncated: truncated,
+    isPreview: truncated,
   }
 }
 
 function outcomeOf({ outcome }: LoggedConflict): api.Outcome {
   return outcome === undefined ? 'rejected' : OUTCOMES[outcome]
-}
-
-function sideOf(side: ConflictSide): api.ConflictSide {
-  const { timestamp, author, truncated, clock } = side
-  return {
-    timestamp,
-    author: shortened(author),
-    type: typeOf(displayedValue(side)),
-    isTruncated: truncated,
-    clock: clockEntries(Object.entries(clock)),
-  }
 }

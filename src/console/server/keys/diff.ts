@@ -67,6 +67,12 @@ export function diffSides(baseText: string, theirsText: string, mineText: string
   return [...blocks, commonBlock([{ kind: 'omitted', text: 'the rest is not shown' }])]
 }
 
+/** The three sides as they are, if they cannot be compared. */
+export function unmarkedSides(base: string, theirs: string, mine: string): DiffBlock[] {
+  const same = (text: string): Span[] => spansOf('same', text)
+  return [{ changedBy: 'none', base: same(base), theirs: same(theirs), mine: same(mine) }]
+}
+
 /** Takes the hunks that start at `start` or overlap those, and returns where they end. */
 function takeOverlapping(sides: readonly Side[], start: number): number {
   let end = start

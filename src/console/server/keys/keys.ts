@@ -80,19 +80,20 @@ function versionOf(
     timestamp,
     expiry,
     author: shortened(author),
-    value,
+    value: value.type === 'deleted' && expiry !== 0 ? { ...value, type: 'expired' } : value,
     clock: clock ? clockEntries(Object.entries(clock.counters)) : null,
     clockDropped: clock?.dropped ?? 0,
   }
 }
 
-export async function readHotKeys(admin: AdminReader): Promise<api.HotKey[]> {
-  const { keys } = await admin.call('ListHotKeys', { limit: HOT_KEYS_SHOWN })
-  return keys.map(({ key, shard, requests, lockWaits, conflicts }) => ({
+export async function readHotKeys(admin: AdminReader): Promise<api.HotKeys> {
+  const { keys, missing } = await admin.call('ListHotKeys', { limit: HOT_KEYS_SHOWN })
+  const shown = keys.map(({ key, shard, requests, lockWaits, conflicts }) => ({
     key: keyRefOf(key),
     shard: shard ?? 0,
     requests: requests ?? 0,
     lockWaits: lockWaits ?? 0,
     conflicts: conflicts ?? 0,
   }))
+  return { keys: shown, missingNodes: missing.length }
 }

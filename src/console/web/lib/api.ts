@@ -7,11 +7,11 @@ export type Parameters = Readonly<Record<string, string | number | undefined>>
 export interface Refresh {
   /** Pause between fetches. The data is also fetched again when the window gets the focus. */
   readonly everyMs?: number
-  /** A change of this number fetches again. */
-  readonly revision?: number
-  /** Keep showing the result for the previous parameters until the new one arrives. */
-  readonly keepsPrevious?: boolean
-  /** Do not fetch again on focus, or after a failure. */
+  /** A change of this value fetches again. */
+  readonly revision?: number | string
+  /** While this stays the same, the result for earlier parameters shows until the next arrives. */
+  readonly subject?: string
+  /** Do not fetch again on focus. */
   readonly isOnce?: boolean
   /** Do not fetch. */
   readonly isPaused?: boolean
@@ -20,7 +20,10 @@ export interface Refresh {
 /** The failure code for a console whose server does not respond. */
 export const CONSOLE_STOPPED = 'CONSOLE_STOPPED'
 /** Data that is not polled is fetched again after one of these failures. */
-const TRANSIENT = ['NO_QUORUM', 'DEADLINE', 'OVERLOADED']
+const TRANSIENT = [
+  ...['NO_QUORUM', 'DEADLINE', 'OVERLOADED', 'SHUTTING_DOWN', 'LOCKED'],
+  ...['INDEX_BUILDING', 'INTERNAL', CONSOLE_STOPPED],
+]
 const RETRY_MS = 2000
 /** A tab in the background polls this many times more slowly. */
 const HIDDEN_FACTOR = 5
@@ -44,10 +47,11 @@ async function fetchReply<Data>(url: string, signal: AbortSignal): Promise<Reply
 export function useApi<Name extends keyof Routes>(
   name: Name,
   parameters: Parameters = {},
-  { everyMs, revision, keepsPrevious = false, isOnce = false, isPaused = false }: Refresh = {},
+  { everyMs, revision, subject, isOnce = false, isPaused = false }: Refresh = {},
 ): Reply<Routes[Name]> {
   const url = `api/${name}?${queryOf(parameters)}`
-  const [latest, setLatest] = useState<{ url: string; reply: Reply<Routes[Name]> }>()
+  const scope = subject ?? url
+  const [latest, setLatest] = useState<{ url: string; scope: string; reply: Reply<Routes[Name]> }>()
   useEffect(() => {
     if (isPaused) return
     const aborter = new AbortController()
@@ -64,9 +68,9 @@ export function useApi<Name extends keyof Routes>(
       const isStopped = reply.failure?.code === CONSOLE_STOPPED
       setLatest((earlier) => {
         const kept = isStopped && earlier?.url === url ? earlier.reply : {}
-        return { url, reply: { ...kept, ...reply } }
+        return { url, scope, reply: { ...kept, ...reply } }
       })
-      const isRetried = !isOnce && TRANSIENT.includes(reply.failure?.code ?? '')
+      const isRetried = TRANSIENT.includes(reply.failure?.code ?? '')
       const pauseMs = everyMs ?? (isRetried ? RETRY_MS : undefined)
       if (pauseMs === undefined) return
       timer = setTimeout(() => void load(), pauseMs * (document.hidden ? HIDDEN_FACTOR : 1))
@@ -78,5 +82,5 @@ export function useApi<Name extends keyof Routes>(
       clearTimeout(timer)
     }
   }, [url, everyMs, revision, isPaused])
-  return latest !== undefined && (latest.url === url || keepsPrevious) ? latest.reply : {}
+  return latest?.scope === scope ? latest.reply : {}
 }

@@ -1,4 +1,4 @@
-/** Formats figures for display. Times are microseconds since 1970, shown in local time. */
+/** Formats figures for display. Times are microseconds since 1970, shown in UTC as by kvctl. */
 import type { HeldData } from '../../api/cluster.ts'
 
 /** Stands for an unknown figure. */
@@ -46,15 +46,14 @@ export function duration(seconds: number): string {
 }
 
 /** The time of day, with the date unless it is today. */
-export function time(micros: number): string {
-  const date = new Date(micros / 1000)
-  const clock = date.toLocaleTimeString('en-GB')
-  if (date.toDateString() === new Date().toDateString()) return clock
-  return `${date.toLocaleDateString('en-CA')} ${clock}`
+export function time(micros: number, fraction = ''): string {
+  const [day, clock] = new Date(Math.floor(micros / 1000)).toISOString().split(/[T.]/)
+  const isToday = new Date().toISOString().startsWith(day!)
+  return `${isToday ? '' : `${day!} `}${clock!}${fraction} UTC`
 }
 
 export function exactTime(micros: number): string {
-  return `${time(micros)}.${String(micros % 1e6).padStart(6, '0')}`
+  return time(micros, `.${String(micros % 1e6).padStart(6, '0')}`)
 }
 
 export function token(value: number): string {

@@ -1,11 +1,11 @@
-/** A query by one index. Its filter is in the URL, so that it can be linked to. */
+/** A query by one index. Its filter and page are in the URL, so that it can be linked to. */
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import type { CollectionRow, IndexRow } from '../../api/data.ts'
 import { queryOf, useApi } from '../lib/api.ts'
 import { count } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
-import { Card, Choice, Empty, Loaded } from '../parts/basics.tsx'
+import { Card, Choice, Empty, Loaded, Pager } from '../parts/basics.tsx'
 import { Rows } from './key-list.tsx'
 
 type Filter = Readonly<Record<string, string | undefined>>
@@ -16,26 +16,43 @@ interface QueryProps {
   readonly query: URLSearchParams
 }
 
+/** The cursor of the page that led to each cursor; undefined = the first page. */
+const previousCursors = new Map<string, string | undefined>()
+
 export function QueryCard({ collection, index, query }: QueryProps): VNode {
   const { keyspace } = collection
   const target = { keyspace, collection: collection.name, index: index.name }
-  const asked: Filter = Object.fromEntries(query)
-  // The cursors of the pages after the first, up to the current one.
-  const [cursors, setCursors] = useState<readonly string[]>([])
+  const { cursor, ...asked }: Filter = Object.fromEntries(query)
   const [revision, setRevision] = useState(0)
   const starred = index.fields.findIndex((field) => field.split('/').includes('*'))
   const lacksValue = starred >= 0 && asked[`equals${starred}`] === undefined
-  const parameters = { ...asked, cursor: cursors.at(-1) }
-  const reply = useApi('query', parameters, { revision, isOnce: true, isPaused: lacksValue })
+  const reply = useApi(
+    'query',
+    { ...asked, cursor },
+    { revision, subject: queryOf(asked), isOnce: true, isPaused: lacksValue },
+  )
   const run = (filter: Filter): void => {
-    setCursors([])
     if (queryOf({ ...target, ...filter }) === query.toString()) setRevision(revision + 1)
     else location.assign(linkTo('collections', { ...target, ...filter }))
+  }
+  const next = reply.data?.cursor ?? null
+  // While a page loads, the reply is still that of another one.
+  if (next !== null && next !== cursor && !previousCursors.has(next))
+    previousCursors.set(next, cursor)
+  const link = (to: string | undefined): string => linkTo('collections', { ...asked, cursor: to })
+  const links = {
+    First: cursor === undefined ? null : link(undefined),
+    Previous:
+      cursor !== undefined && previousCursors.has(cursor)
+        ? link(previousCursors.get(cursor))
+        : null,
+    Next: next === null ? null : link(next),
   }
   return (
     <Card
       title={`${collection.name} by ${index.name}`}
       aside={reply.data && `${count(reply.data.rows.length)} shown`}
+      openedBy={queryOf(target)}
     >
       <FilterForm fields={index.fields} asked={asked} onRun={run} />
       {lacksValue ? (
@@ -44,42 +61,24 @@ export function QueryCard({ collection, index, query }: QueryProps): VNode {
         </Empty>
       ) : (
         <Loaded reply={reply}>
-          {({ rows, cursor }) => (
-            <>
-              {rows.length === 0 ? (
-                <Empty>No document matches.</Empty>
-              ) : (
-                <Rows
-                  label="Documents"
-                  keyspace={collection.keyspace}
-                  prefix={collection.prefix}
-                  fields={index.fields}
-                  rows={rows}
-                />
-              )}
-              {(cursors.length > 0 || cursor !== null) && (
-                <nav class="pager" aria-label="Pages of documents">
-                  <button
-                    type="button"
-                    class="button"
-                    disabled={cursors.length === 0}
-                    onClick={() => setCursors(cursors.slice(0, -1))}
-                  >
-                    Previous
-                  </button>
-                  <button
-                    type="button"
-                    class="button"
-                    disabled={cursor === null}
-                    onClick={() => setCursors([...cursors, cursor!])}
-                  >
-                    Next
-                  </button>
-                </nav>
-              )}
-            </>
-          )}
+          {({ rows }) =>
+            rows.length === 0 ? (
+              <Empty>No document matches.</Empty>
+            ) : (
+              <Rows
+                key={rows[0]!.key}
+                label="Documents"
+                keyspace={collection.keyspace}
+                prefix={collection.prefix}
+                fields={index.fields}
+                rows={rows}
+              />
+            )
+          }
         </Loaded>
+      )}
+      {(cursor !== undefined || next !== null) && (
+        <Pager label="Pages of documents" links={links} />
       )}
     </Card>
   )
@@ -93,6 +92,7 @@ function FilterForm(props: {
 }): VNode {
   const { fields, asked, onRun } = props
   const [typed, setTyped] = useState(asked)
+  useLayoutEffect(() => setTyped(asked), [queryOf(asked)])
   const open = fields.findIndex((_, at) => !typed[`equals${at}`])
   const shown = [
     ...fields

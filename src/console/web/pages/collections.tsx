@@ -40,9 +40,7 @@ export function CollectionsPage({ query, setup }: PageProps): VNode {
           }
         </Loaded>
       </Card>
-      {collection && index && (
-        <QueryCard key={query.toString()} collection={collection} index={index} query={query} />
-      )}
+      {collection && index && <QueryCard collection={collection} index={index} query={query} />}
     </>
   )
 }

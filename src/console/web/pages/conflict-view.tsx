@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import type { ConflictDetail, ConflictSide, KeyRef, Span } from '../../api/data.ts'
 import { useApi } from '../lib/api.ts'
-import { capitalized, time } from '../lib/format.ts'
+import { capitalized } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { Badge, Card, Command, Loaded } from '../parts/basics.tsx'
 import { Clock, ValueText } from '../parts/value.tsx'
@@ -36,9 +36,11 @@ const SIDES = [
 export function ConflictView({
   target,
   at,
+  openedBy,
 }: {
   readonly target: KeyRef
-  readonly at: string | number
+  readonly at: string
+  readonly openedBy: string | undefined
 }): VNode {
   const reply = useApi('conflict', { ...target, at })
   const outcome = reply.data && OUTCOMES[reply.data.outcome]
@@ -49,7 +51,7 @@ export function ConflictView({
     </>
   )
   return (
-    <Card title={<code>{target.key}</code>} aside={aside} class="conflict">
+    <Card title={<code>{target.key}</code>} aside={aside} class="conflict" openedBy={openedBy}>
       <Loaded reply={reply}>
         {(conflict) => (
           <>
@@ -82,7 +84,7 @@ function Fields({ fields, moreFields }: ConflictDetail): VNode {
           <tr class="both">
             <td>
               {field.path === '' ? 'the whole document' : field.path}
-              {field.isTruncated && <span class="muted"> (truncated)</span>}
+              {field.isPreview && <span class="muted"> (preview)</span>}
             </td>
             {SIDES.map(([name]) => (
               <td class={name === 'base' ? name : `${name} changed`}>
@@ -102,12 +104,6 @@ function Fields({ fields, moreFields }: ConflictDetail): VNode {
 }
 
 function Sides(conflict: ConflictDetail): VNode {
-  const { theirs, mine, diff } = conflict
-  const others = {
-    base: undefined,
-    theirs: { name: 'mine', clock: mine.clock },
-    mine: theirs ? { name: 'theirs', clock: theirs.clock } : undefined,
-  }
   return (
     <table class="diff" aria-label="Base, theirs and mine">
       <thead>
@@ -115,19 +111,20 @@ function Sides(conflict: ConflictDetail): VNode {
           {SIDES.map(([name, meaning]) => (
             <th scope="col" class={name}>
               {capitalized(name)} <small>{meaning}</small>
-              <p>{originOf(name, conflict[name])}</p>
+              <p>{originOf(conflict[name])}</p>
             </th>
           ))}
         </tr>
       </thead>
       <tbody>
-        {diff.map((block) => (
+        {conflict.diff.map((block) => (
           <tr class={block.changedBy}>
             {SIDES.map(([name]) => {
               const isChanged = [name, 'both'].includes(block.changedBy) && name !== 'base'
               return (
                 <td class={isChanged ? `${name} changed` : name}>
                   {block[name].map((span) => pieceOf(span, name))}
+                  {conflict[name].isPreview && <span class="omitted">… only a preview</span>}
                 </td>
               )
             })}
@@ -136,23 +133,26 @@ function Sides(conflict: ConflictDetail): VNode {
       </tbody>
       <tfoot>
         <tr>
-          {SIDES.map(([name]) => (
-            <td>
-              <small>Vector clock</small>
-              <Clock clock={conflict[name]?.clock ?? []} other={others[name]} />
-            </td>
-          ))}
+          {SIDES.map(([name]) => {
+            const { clock, clockDropped } = conflict[name]
+            const other = name === 'mine' ? 'theirs' : 'mine'
+            return (
+              <td class={name}>
+                {clock && <small>Vector clock</small>}
+                {clock && <Clock clock={clock} dropped={clockDropped} other={other} />}
+              </td>
+            )
+          })}
         </tr>
       </tfoot>
     </table>
   )
 }
 
-function originOf(name: string, side: ConflictSide | null): string {
-  if (side === null) return name === 'base' ? 'unknown' : 'the key had no version'
-  const { author, timestamp, type, isTruncated } = side
-  const parts = [author && `by ${author}`, time(timestamp), type, isTruncated && 'truncated']
-  return parts.filter(Boolean).join(' · ')
+/** Each word is a box, so that a line does not break at a hyphen of a date. */
+function originOf({ origin, type }: ConflictSide): (VNode | string)[] {
+  const words = (type === null ? origin : `${type} · ${origin}`).split(' ')
+  return words.flatMap((word) => [<span>{word}</span>, ' '])
 }
 
 function pieceOf({ kind, text }: Span, side: string): VNode | string {
@@ -163,9 +163,11 @@ function pieceOf({ kind, text }: Span, side: string): VNode | string {
 
 function Result({
   outcome,
-  merged,
+  result,
   reason,
   reasonCode,
+  overlap,
+  verdict,
   policy,
   advice,
   command,
@@ -175,15 +177,20 @@ function Result({
       <h3>Outcome</h3>
       <div>
         <p>{OUTCOMES[outcome].text}</p>
-        {merged && <ValueText value={merged} />}
+        {result && <ValueText value={result.value} />}
+        {result && <small>Vector clock of the result</small>}
+        {result?.clock && <Clock clock={result.clock} dropped={result.clockDropped} />}
       </div>
+      <h3>Clocks</h3>
+      <p>{verdict.join(' ')}</p>
       <h3>Reason</h3>
-      <p>
+      <div>
         {capitalized(reason)}.{' '}
         <small>
           {reasonCode}, policy {policy}
         </small>
-      </p>
+        {overlap.length > 0 && <pre>{overlap.join('\n')}</pre>}
+      </div>
       {advice.length > 0 && (
         <>
           <h3>What to do</h3>

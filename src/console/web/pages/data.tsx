@@ -1,14 +1,15 @@
 /** The Data page: keyspaces, their keys by prefix, and hot keys. Keys are read only on request. */
 import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
 import type { KeyspaceRow } from '../../api/data.ts'
 import { useApi } from '../lib/api.ts'
 import { bytes, counted, duration, rate } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { SLOW, type PageProps } from '../lib/page.ts'
-import { Card, Empty, Loaded, Table } from '../parts/basics.tsx'
+import { Card, Empty, KeyName, Loaded, Table } from '../parts/basics.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { KeyCard } from './key-card.tsx'
-import { Keys } from './key-list.tsx'
+import { Keys, type KeysProps } from './key-list.tsx'
 
 export function DataPage({ query, setup, identity }: PageProps): VNode {
   const reply = useApi('keyspaces', {}, SLOW)
@@ -29,26 +30,54 @@ export function DataPage({ query, setup, identity }: PageProps): VNode {
         ) : (
           <>
             <Keyspaces keyspaces={keyspaces} current={keyspace} />
-            <div class="halves">
-              <Keys
-                key={`${keyspace} ${prefix}`}
-                {...{ keyspace, prefix, readable }}
-                position={{
-                  after: query.get('after') ?? undefined,
-                  before: query.get('before') ?? undefined,
-                }}
-                selected={key}
-                example={setup.commands.put}
-              />
-              <div class="stack">
-                {key !== null && <KeyCard keyspace={keyspace} name={key} />}
-                {identity.mayObserve && <HotKeys />}
-              </div>
-            </div>
+            <Browser
+              {...{ keyspace, prefix, readable, identity }}
+              position={{
+                after: query.get('after') ?? undefined,
+                before: query.get('before') ?? undefined,
+              }}
+              selected={key}
+              example={setup.commands.put}
+            />
           </>
         )
       }
     </Loaded>
+  )
+}
+
+/** The list and the open key, which are read again together so that they agree. */
+function Browser({ identity, ...props }: KeysProps & Pick<PageProps, 'identity'>): VNode {
+  const { keyspace, prefix, position, selected } = props
+  const [listings, setListings] = useState(0)
+  const [clicks, setClicks] = useState(0)
+  // A change of health may end a failure, or a search that took too long.
+  const revision = `${listings} ${identity.summary?.health}`
+  const reply = useApi(
+    'key',
+    { keyspace, key: selected ?? '' },
+    { revision: `${revision} ${clicks}`, isPaused: selected === null },
+  )
+  const close = (): void => {
+    document.querySelector<HTMLElement>('.keys .selected a')?.focus()
+    location.assign(linkTo('data', { keyspace, prefix, ...position }))
+  }
+  return (
+    <div class="halves">
+      <Keys
+        {...props}
+        revision={revision}
+        opened={reply.data}
+        onList={() => setListings(listings + 1)}
+        onOpen={() => setClicks(clicks + 1)}
+      />
+      <div class="stack">
+        {selected !== null && (
+          <KeyCard {...{ keyspace, reply, clicks }} name={selected} onClose={close} />
+        )}
+        {identity.mayObserve && <HotKeys />}
+      </div>
+    </div>
   )
 }
 
@@ -88,10 +117,11 @@ function Keyspaces(props: {
 
 function HotKeys(): VNode {
   const reply = useApi('hotKeys', {}, SLOW)
+  const missing = reply.data?.missingNodes ?? 0
   return (
     <Card title="Hot keys" aside="Per second, sampled, in all keyspaces">
       <Loaded reply={reply}>
-        {(keys) =>
+        {({ keys }) =>
           keys.length === 0 ? (
             <Empty>No key has received many requests in the last 20 seconds.</Empty>
           ) : (
@@ -106,7 +136,7 @@ function HotKeys(): VNode {
                       <span class="muted">hidden</span>
                     ) : (
                       <a href={linkTo('data', { ...key })}>
-                        <code>{key.key}</code>
+                        <KeyName name={key.key} />
                       </a>
                     )}
                   </td>
@@ -122,6 +152,7 @@ function HotKeys(): VNode {
           )
         }
       </Loaded>
+      {missing > 0 && <p class="note">Without {counted(missing, 'node')} that did not report.</p>}
     </Card>
   )
 }

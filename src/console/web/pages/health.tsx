@@ -17,7 +17,7 @@ const HEADLINES = {
   healthy: 'The cluster is healthy',
   degraded: 'The cluster is degraded',
   unavailable: 'Some data is unavailable',
-  unknown: 'The responding node cannot reach most of the cluster',
+  unknown: 'Some data may be unavailable',
 }
 
 /** The status knows nothing of, for example, a stopped backup, but the diagnosis does. */
@@ -34,7 +34,7 @@ export function Health(props: {
   readonly findings: readonly Finding[]
   readonly isStale: boolean
 }): VNode {
-  const { problems, tolerance, replicationFactor } = props.overview
+  const { nodes, nodesUp, problems, tolerance, replicationFactor } = props.overview
   const health = diagnosedHealth(props.overview.health, props.findings)
   const warnings = props.findings.filter(({ severity }) => severity === 'warning').length
   const isWarned = health === 'healthy' && warnings > 0
@@ -50,6 +50,9 @@ export function Health(props: {
       <Icon name={tone} />
       <div>
         <h2>{props.isStale ? `Last known state: ${health}` : headline}</h2>
+        {health === 'unknown' && 2 * nodesUp <= nodes && (
+          <p>The responding node cannot reach most of the cluster.</p>
+        )}
         {problems.length === 0 ? (
           <p>{tone === 'good' ? allWell : 'See the diagnosis below.'}</p>
         ) : (

@@ -1,25 +1,38 @@
 /** One key: its value, vector clock and history. */
 import type { VNode } from 'preact'
 import type { FieldChanges, KeyDetail, Version } from '../../api/data.ts'
-import { useApi } from '../lib/api.ts'
+import type { Reply } from '../../api/routes.ts'
 import { bytes, exactTime, time, UNKNOWN } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { Card, Command, Empty, Facts, Loaded, Table } from '../parts/basics.tsx'
+import { IconButton } from '../parts/icon.tsx'
 import { Clock, Preview, ValueText } from '../parts/value.tsx'
 
 const CLOCK_ENTRIES_SHOWN = 3
 
-export function KeyCard({
-  keyspace,
-  name,
-}: {
+export function KeyCard(props: {
   readonly keyspace: string
   readonly name: string
+  readonly reply: Reply<KeyDetail>
+  /** How often the user has chosen a key. */
+  readonly clicks: number
+  readonly onClose: () => void
 }): VNode {
-  const reply = useApi('key', { keyspace, key: name })
-  const conflicts = <a href={linkTo('conflicts', { keyspace, key: name })}>Conflicts of this key</a>
+  const { keyspace, name, reply, clicks, onClose } = props
+  const aside = (
+    <>
+      <a href={linkTo('conflicts', { keyspace, key: name })}>Conflicts of this key</a>
+      <IconButton icon="close" label="Close the key" onClick={onClose} />
+    </>
+  )
   return (
-    <Card title={<code>{name}</code>} aside={conflicts} class="key">
+    <Card
+      title={<code>{name}</code>}
+      aside={aside}
+      class="key"
+      openedBy={`${clicks} ${name}`}
+      onEscape={onClose}
+    >
       <Loaded reply={reply}>
         {(detail) => (
           <>
@@ -32,8 +45,13 @@ export function KeyCard({
   )
 }
 
-function Current({ current, command }: KeyDetail): VNode {
-  if (current === null) return <Empty>This key has no value.</Empty>
+function absenceOf(newest: Version | undefined): string {
+  if (newest?.value.type === 'deleted') return `This key was deleted at ${time(newest.timestamp)}.`
+  return newest?.expiry ? `The value expired at ${time(newest.expiry)}.` : 'This key has no value.'
+}
+
+function Current({ current, history, command }: KeyDetail): VNode {
+  if (current === null) return <Empty>{absenceOf(history[0])}</Empty>
   const { value, author, timestamp, expiry } = current
   return (
     <>
@@ -65,12 +83,13 @@ function History({ history, isHistoryComplete }: KeyDetail): VNode {
         headings={['History', 'Author', 'Value and vector clock']}
         class="short"
       >
-        {history.map(({ timestamp, author, value, changes, ...clock }) => (
+        {history.map(({ timestamp, author, expiry, value, changes, ...clock }) => (
           <tr key={timestamp}>
             <td title={`Version ${timestamp}`}>{exactTime(timestamp)}</td>
             <td class="author">{author || UNKNOWN}</td>
             <td class="fill">
               <Preview value={value} />
+              {expiry !== 0 && <p class="muted">valid until {time(expiry)}</p>}
               {changes && <Changes {...changes} />}
               <VersionClock {...clock} />
             </td>

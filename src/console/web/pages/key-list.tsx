@@ -1,11 +1,11 @@
 /** The keys of a keyspace that have a prefix, a page at a time. */
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
-import type { KeyList, KeyRow } from '../../api/data.ts'
+import { useLayoutEffect, useState } from 'preact/hooks'
+import type { KeyDetail, KeyList, KeyRow } from '../../api/data.ts'
 import { useApi } from '../lib/api.ts'
 import { count, time } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
-import { Card, Empty, Loaded, Table } from '../parts/basics.tsx'
+import { Card, Empty, KeyName, Loaded, Pager, Table } from '../parts/basics.tsx'
 import { Preview } from '../parts/value.tsx'
 
 /** Rows of a page, and of the largest sample in ring order. */
@@ -17,7 +17,7 @@ interface Position {
   readonly before?: string | undefined
 }
 
-interface KeysProps {
+export interface KeysProps {
   readonly keyspace: string
   readonly prefix: string
   readonly position: Position
@@ -27,21 +27,39 @@ interface KeysProps {
   readonly example: string
 }
 
-export function Keys(props: KeysProps): VNode {
-  const { keyspace, prefix, position, readable = [''] } = props
+interface ListProps extends KeysProps {
+  /** A change of this value lists again. */
+  readonly revision: string
+  /** The selected key, as it was last read. */
+  readonly opened: KeyDetail | undefined
+  readonly onList: () => void
+  readonly onOpen: () => void
+}
+
+export function Keys(props: ListProps): VNode {
+  const { keyspace, prefix, position, selected, opened, readable = [''] } = props
+  const subject = `${keyspace} ${prefix}`
   const [typed, setTyped] = useState(prefix)
   const [limit, setLimit] = useState(LIMITS.page)
-  const [revision, setRevision] = useState(0)
+  const [corrections, setCorrections] = useState(0)
   const isDenied = readable.length === 0
   const isFirst = !position.after && !position.before
+  const revision = `${props.revision} ${corrections}`
   const reply = useApi(
     'keys',
     { keyspace, prefix, limit, ...position },
-    { revision, keepsPrevious: true, isPaused: isDenied, isOnce: prefix !== '' },
+    { revision, subject, isPaused: isDenied, isOnce: prefix !== '' },
   )
+  useLayoutEffect(() => setTyped(prefix), [subject])
+  // The row of the open key must not show an older value than its card.
+  useLayoutEffect(() => {
+    const row = reply.data?.rows.find(({ key }) => key === selected)
+    if (row && opened && row.timestamp !== opened.current?.timestamp)
+      setCorrections(corrections + 1)
+  }, [opened])
   const search = (event: Event): void => {
     event.preventDefault()
-    if (typed === prefix && isFirst) setRevision(revision + 1)
+    if (typed === prefix && isFirst) props.onList()
     else location.assign(linkTo('data', { keyspace, prefix: typed }))
   }
   if (isDenied) {
@@ -92,7 +110,7 @@ export function Keys(props: KeysProps): VNode {
             {list.order === 'ring' ? (
               <SampleNote {...list} limit={limit} onLimit={setLimit} />
             ) : (
-              (!isFirst || list.hasMore) && <Pager list={list} {...props} />
+              (!isFirst || list.hasMore) && <Pages list={list} {...props} />
             )}
           </>
         )}
@@ -101,7 +119,7 @@ export function Keys(props: KeysProps): VNode {
   )
 }
 
-interface RowsProps extends Partial<KeysProps> {
+interface RowsProps extends Partial<ListProps> {
   readonly label: string
   /** The headings of the rows' `cells`. */
   readonly fields?: readonly string[]
@@ -115,8 +133,8 @@ export function Rows(props: RowsProps): VNode {
       {rows.map(({ key, value, timestamp, cells }) => (
         <tr key={key} class={key === selected ? 'selected' : ''}>
           <td class="fill">
-            <a href={linkTo('data', { keyspace, prefix, ...position, key })}>
-              <code>{key}</code>
+            <a href={linkTo('data', { keyspace, prefix, ...position, key })} onClick={props.onOpen}>
+              <KeyName name={key} />
             </a>
           </td>
           {fields.map((_, at) => (
@@ -134,26 +152,16 @@ export function Rows(props: RowsProps): VNode {
   )
 }
 
-function Pager({ keyspace, prefix, list }: KeysProps & { readonly list: KeyList }): VNode {
+function Pages({ keyspace, prefix, list }: KeysProps & { readonly list: KeyList }): VNode {
   const { rows, hasEarlier, hasMore } = list
   const isEmpty = rows.length === 0
-  const button = (text: string, isEnabled: boolean, position: Position): VNode => (
-    <button
-      type="button"
-      class="button"
-      disabled={!isEnabled}
-      onClick={() => location.assign(linkTo('data', { keyspace, prefix, ...position }))}
-    >
-      {text}
-    </button>
-  )
-  return (
-    <nav class="pager" aria-label="Pages of keys">
-      {button('First', hasEarlier || isEmpty, {})}
-      {button('Previous', hasEarlier && !isEmpty, { before: rows[0]?.key })}
-      {button('Next', hasMore && !isEmpty, { after: rows.at(-1)?.key })}
-    </nav>
-  )
+  const link = (position: Position): string => linkTo('data', { keyspace, prefix, ...position })
+  const links = {
+    First: hasEarlier || isEmpty ? link({}) : null,
+    Previous: hasEarlier && !isEmpty ? link({ before: rows[0]?.key }) : null,
+    Next: hasMore && !isEmpty ? link({ after: rows.at(-1)?.key }) : null,
+  }
+  return <Pager label="Pages of keys" links={links} />
 }
 
 function SampleNote(props: {

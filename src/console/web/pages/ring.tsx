@@ -15,7 +15,7 @@ import { ShardCard } from '../ring/shard-card.tsx'
 import { isWhole, middleOf, WHOLE_RING } from '../ring/view.ts'
 
 /** Faster than other pages, because an election or a small move takes about a second. */
-const REFRESH = { everyMs: 500, keepsPrevious: true }
+const REFRESH = { everyMs: 500, subject: 'ring' }
 const COLORINGS = [
   ['leader', 'Leader'],
   ['load', 'Load'],

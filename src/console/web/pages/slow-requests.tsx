@@ -5,7 +5,7 @@ import { useApi } from '../lib/api.ts'
 import { latency, time, UNKNOWN } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { SLOW } from '../lib/page.ts'
-import { Card, Command, Empty, Loaded, Table } from '../parts/basics.tsx'
+import { Card, Command, Empty, KeyName, Loaded, Table } from '../parts/basics.tsx'
 
 const HEADINGS = ['Time', 'Request', 'Key', '>Shard', 'Result', '>Duration', 'Longest stages']
 
@@ -48,7 +48,7 @@ function Row({ request }: { readonly request: SlowRequest }): VNode {
           <span class="muted">{isKeyHidden ? 'hidden' : UNKNOWN}</span>
         ) : (
           <a href={linkTo('data', { ...key })}>
-            <code>{key.key}</code>
+            <KeyName name={key.key} />
           </a>
         )}
       </td>

@@ -1,6 +1,6 @@
 /** Small building blocks of all pages. */
-import type { ComponentChildren, VNode } from 'preact'
-import { useState } from 'preact/hooks'
+import type { ComponentChildren, RefObject, VNode } from 'preact'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Reply } from '../../api/routes.ts'
 import { capitalized } from '../lib/format.ts'
 import { nodeColor } from '../lib/theme.ts'
@@ -14,16 +14,74 @@ export function Card(props: {
   readonly title: ComponentChildren
   readonly aside?: ComponentChildren
   readonly class?: string
+  /** For a card that the user has opened. When this changes, it gets the focus and is in view. */
+  readonly openedBy?: string | undefined
+  readonly onEscape?: () => void
   readonly children: ComponentChildren
 }): VNode {
+  const card = useOpened(props.openedBy)
   return (
-    <section class={`card ${props.class ?? ''}`}>
+    <section
+      ref={card}
+      class={`card ${props.class ?? ''}`}
+      tabIndex={props.openedBy === undefined ? undefined : -1}
+      onKeyDown={({ key }) => key === 'Escape' && props.onEscape?.()}
+    >
       <header>
         <h2>{props.title}</h2>
         {props.aside !== undefined && <div class="aside">{props.aside}</div>}
       </header>
       {props.children}
     </section>
+  )
+}
+
+/** In a narrow window, a card opens below the list from which it was chosen. */
+function useOpened(openedBy: string | undefined): RefObject<HTMLElement | null> {
+  const card = useRef<HTMLElement>(null)
+  useLayoutEffect(() => {
+    const element = card.current
+    if (openedBy === undefined || element === null) return
+    element.focus({ preventScroll: true })
+    // The page can scroll far enough only once the content has arrived.
+    const observer = new ResizeObserver(() => {
+      const { top } = element.getBoundingClientRect()
+      if (top < 0 || top > innerHeight / 2) element.scrollIntoView()
+      if (element.querySelector('.loading') === null) observer.disconnect()
+    })
+    observer.observe(element)
+    return () => observer.disconnect()
+  }, [openedBy])
+  return card
+}
+
+/** A key in a list. It wraps, and a very long one is whole in its tooltip. */
+export function KeyName({ name }: { readonly name: string }): VNode {
+  return (
+    <code class="key-name" title={name}>
+      {name}
+    </code>
+  )
+}
+
+/** A null link means that there is no such page. A `disabled` button would lose the focus. */
+export function Pager(props: {
+  readonly label: string
+  readonly links: Readonly<Record<'First' | 'Previous' | 'Next', string | null>>
+}): VNode {
+  return (
+    <nav class="pager" aria-label={props.label}>
+      {Object.entries(props.links).map(([text, link]) => (
+        <button
+          type="button"
+          class="button"
+          aria-disabled={link === null}
+          onClick={() => link !== null && location.assign(link)}
+        >
+          {text}
+        </button>
+      ))}
+    </nav>
   )
 }
 

@@ -45,7 +45,11 @@ export function Chart(props: ChartProps): VNode {
   }, [theme, width, times.at(-1), times.length, lines[0]?.values.at(-1)])
   const at = pointed ?? times.length - 1
   return (
-    <Card title={title} class="chart" aside={pointed === null ? '' : time((times[at] ?? 0) * 1e6)}>
+    <Card
+      title={title}
+      class="chart"
+      aside={pointed === null ? 'UTC' : time((times[at] ?? 0) * 1e6)}
+    >
       <ul class="legend">
         {lines.map(({ label, color, values }) => (
           <li>
@@ -70,12 +74,13 @@ function optionsOf(
     ticks: { show: false },
     grid: { stroke: themeColor('line'), width: 1 },
   }
-  const minutes = (seconds: number): string => new Date(seconds * 1000).toTimeString().slice(0, 5)
+  const minutes = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(11, 16)
   return {
     width,
     height: HEIGHT,
     padding: [8, 16, 0, 0],
     legend: { show: false },
+    tzDate: (seconds) => uPlot.tzDate(new Date(seconds * 1000), 'Etc/UTC'),
     cursor: { y: false, drag: { x: false }, sync: { key: 'traffic' } },
     scales: {
       x: { range: (_, min, max) => [Math.min(min, max - SPAN_MIN), max] },

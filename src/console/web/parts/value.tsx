@@ -5,11 +5,13 @@ import { exactTime } from '../lib/format.ts'
 
 /** The beginning of a value on one line. */
 export function Preview({ value: { type, text, isCut } }: { readonly value: ShownValue }): VNode {
-  if (type === 'deleted') return <span class="muted">no value</span>
+  if (type === 'deleted' || type === 'expired') return <span class="muted">{type}</span>
   if (text === '') return <span class="muted">empty {type}</span>
   const prefix = type === 'bytes' ? '0x' : ''
   const line =
-    type === 'list' ? `[${text.replaceAll('\n', ', ')}${isCut ? '' : ']'}` : prefix + text
+    type === 'list'
+      ? `[${text.replaceAll('\n', ', ')}${isCut ? '' : ']'}`
+      : prefix + text.replaceAll('\n', type === 'bytes' ? '' : '↵')
   return <code class="preview">{isCut ? `${line}…` : line}</code>
 }
 
@@ -22,26 +24,32 @@ export function ValueText({ value }: { readonly value: ShownValue }): VNode {
   )
 }
 
-/** @param props.other marks the entries that this other clock has not seen */
+const MARKS = { unseen: '* not seen by', uncertain: '? may have been pruned by' }
+
 export function Clock(props: {
   readonly clock: readonly ClockEntry[]
-  readonly other?: { readonly name: string; readonly clock: readonly ClockEntry[] } | undefined
+  /** The entries up to this counter have been pruned. */
+  readonly dropped?: number
+  /** The side to which the marks of the entries refer. */
+  readonly other?: string
 }): VNode {
-  const { clock, other } = props
-  if (clock.length === 0) return <span class="muted">no events</span>
+  const { clock, dropped = 0, other } = props
+  if (clock.length === 0 && dropped === 0) return <span class="muted">no events</span>
   return (
     <ul class="clock">
-      {clock.map(({ actor, counter }) => {
-        const isSeen = other?.clock.some((its) => its.actor === actor && its.counter >= counter)
-        return (
-          <li>
-            <code>
-              <b>{actor}</b> {exactTime(counter)}
-            </code>
-            {isSeen === false && <small>not seen by {other?.name}</small>}
-          </li>
-        )
-      })}
+      {clock.map(({ actor, counter, mark }) => (
+        <li>
+          <code>
+            <b>{actor}</b> {exactTime(counter)}
+          </code>
+          {mark && (
+            <small>
+              {MARKS[mark]} {other}
+            </small>
+          )}
+        </li>
+      ))}
+      {dropped > 0 && <li class="muted">pruned up to {exactTime(dropped)}</li>}
     </ul>
   )
 }

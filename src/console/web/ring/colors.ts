@@ -10,6 +10,7 @@ export const STATE_TONES: Readonly<Record<ShardState, Tone>> = {
   'under-replicated': 'warning',
   unknown: 'neutral',
   leaderless: 'bad',
+  unavailable: 'bad',
 }
 
 /** A scale from low to high whose colors all contrast with dark text. */

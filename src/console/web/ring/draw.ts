@@ -41,6 +41,7 @@ export class Painter {
     'under-replicated': themeColor('amber'),
     unknown: themeColor('faint'),
     leaderless: themeColor('red'),
+    unavailable: themeColor('red'),
   }
 
   constructor(context: CanvasRenderingContext2D, radius: number, scene: Scene) {

@@ -40,7 +40,7 @@ export function Legend({
           <i class={role} /> {role}
         </li>
       ))}
-      {(['moving', 'under-replicated', 'leaderless'] as const).map(
+      {(['moving', 'under-replicated', 'leaderless', 'unavailable'] as const).map(
         (state) =>
           ring.arcs.some((arc) => arc.state === state) && (
             <li>

@@ -116,8 +116,9 @@ function describeRing(ring: Ring): string[] {
   return [counted(shardsInView, 'shard'), `of ${count(shards)}, zoomed ${zoom}×`]
 }
 
-function describeArc({ count: shards, shard, leader, load, bytes: size }: Arc): string[] {
+function describeArc({ count: shards, shard, leader, state, load, bytes: size }: Arc): string[] {
   const figures = `${rate(load)} req/s · ${bytes(size)}`
   if (shards > 1) return [counted(shards, 'shard'), `each up to ${figures}`, 'click to zoom in']
-  return [`Shard ${shard}`, leader === 0 ? 'no known leader' : `led by node ${leader}`, figures]
+  const unled = state === 'unavailable' ? 'no quorum' : 'no known leader'
+  return [`Shard ${shard}`, leader === 0 ? unled : `led by node ${leader}`, figures]
 }

@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import type { ShardDetail } from '../../api/cluster.ts'
 import type { Reply } from '../../api/routes.ts'
 import { bytes, count, counted, rate, time, token, UNKNOWN } from '../lib/format.ts'
-import { Badge, Card, Facts, Loaded, NodeName, Table } from '../parts/basics.tsx'
+import { Badge, Card, Facts, KeyName, Loaded, NodeName, Table } from '../parts/basics.tsx'
 import { IconButton } from '../parts/icon.tsx'
 import { STATE_TONES } from './colors.ts'
 
@@ -30,6 +30,11 @@ function Detail({ arc, replicas, locks, lockHolders }: ShardDetail): VNode {
   const holders = lockHolders === 0 ? 'none' : counted(lockHolders ?? 0, 'transaction')
   return (
     <>
+      {arc.state === 'unavailable' && (
+        <p class="note alarming">
+          This shard has no quorum. Its keys are unavailable until enough replicas return.
+        </p>
+      )}
       <Facts
         facts={[
           ['Size', bytes(arc.bytes)],
@@ -55,7 +60,7 @@ function Detail({ arc, replicas, locks, lockHolders }: ShardDetail): VNode {
           {locks.map(({ transaction, key, keys, since }) => (
             <tr key={transaction} title={`Transaction ${transaction}`}>
               <td class="fill">
-                {key === null ? <span class="muted">not shown</span> : <code>{key}</code>}
+                {key === null ? <span class="muted">not shown</span> : <KeyName name={key} />}
               </td>
               <td class="number">{count(keys)}</td>
               <td class="number">{time(since)}</td>
