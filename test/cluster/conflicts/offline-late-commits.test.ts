@@ -197,6 +197,16 @@ describe('the expiry after an offline edit', () => {
     })
   }
 
+  it('is that of the stored value after an increment with own dots that has won', async () => {
+    key = `key-${++serial}`
+    const { context } = await run(home.put(key, 0n))
+    const { timestamp } = await run(home.put(key, 0n, late))
+    const expected = await expiryNow()
+    const options = { context: context!, ownDots: [timestamp + 1], keepExpiry: true }
+    assert.equal((await run(till.put(key, 1n, { ...options, onConflict: 'lww' }))).outcome, 'WON')
+    assert.equal(await expiryNow(), expected)
+  })
+
   it('is that of a put only if the put has changed it', async () => {
     for (const [fetched, put, expires] of [
       [never, never, 'theirs'],

@@ -296,6 +296,7 @@ describe('an offline session', () => {
     next.increment('from', -1n)
     next.increment('to', 1n)
     await waitFor(next.redo(line, keys))
+    assert.deepEqual([next.get('from'), next.get('to')], [-1n, 1n])
     await waitFor(next.commit(line))
     assert.deepEqual(await Promise.all(keys.map(stored)), [-1n, 1n])
   })

@@ -8,7 +8,6 @@ const LATE = 'test/cluster/conflicts/offline-late-commits.test.ts'
 const TTL = 'test/cluster/data-model/ttl.test.ts'
 const DELETIONS = 'test/cluster/conflicts/unseen-deletions.test.ts'
 const ACTUAL = 'test/cluster/conflicts/actual-deletions.test.ts'
-const SEQUENCES = 'test/cluster/conflicts/offline-sequences.test.ts'
 const MODEL = 'test/cluster/conflicts/conflict-model.test.ts'
 
 export const CONFLICTS: MutantGroup = {
@@ -164,7 +163,7 @@ export const CONFLICTS: MutantGroup = {
       where: 'src/versions/evaluate.ts',
       find: 'if (takesEffect && rules.expiresUnseenWrite(input, head)) {',
       put: 'if (!takesEffect && rules.expiresUnseenWrite(input, head)) {',
-      caughtBy: { tests: [SEQUENCES] },
+      caughtBy: { tests: [ACTUAL] },
     },
     {
       name: 'unseen-writes-spared-in-old-entries',
