@@ -15,6 +15,8 @@
  * table in docs/internals/versions.md "Offline edits" has the rules in the order of `decide`.
  */
 import { timestamp } from '../base/ids.ts'
+import { CONTEXT_OF_NOTHING } from './context.ts'
+import { hasStayedEmpty } from './deletions.ts'
 import type { Evaluation } from './evaluate.ts'
 import { hasPassed } from './expiry.ts'
 import { ownDotOf, sideOf } from './explain.ts'
@@ -70,6 +72,9 @@ function decide(edit: Edit): Evaluation {
   const { input, offline, base, dated } = edit
   const { current: head, incoming, policy } = input
   if (edit.isHeadTheBase && hasSeenHead(edit)) return applied(input)
+  // A delete that removed nothing does not count, not even as the later write.
+  if (edit.isHeadTheBase && hasStayedEmpty(input, edit.context ?? CONTEXT_OF_NOTHING))
+    return applied(input)
   if (policy === 'lww' && head !== undefined && compareDots(head.dot, dated) > 0)
     return resolved(edit, 'LOST', keptVersion(input, head))
   const creates = base === undefined || offline.start !== 'same'

@@ -235,6 +235,22 @@ describe('at the newest cluster version', () => {
     assert.deepEqual(await stored(), { admin: true })
   })
 
+  it('an offline creation loses under lww only to a delete that removed a value', async () => {
+    for (const [hadValue, outcome] of [
+      [false, 'APPLIED'],
+      [true, 'LOST'],
+    ] as const) {
+      key = `key-${++serial}`
+      const session = phone.offlineSession({ wallMicros })
+      await run(session.fetch(phone, [key]))
+      session.put(key, 'mine', { onConflict: 'lww' })
+      await cluster.time.pass(100)
+      if (hadValue) await run(home.put(key, 'theirs'))
+      for (let deletes = 0; deletes < 2; deletes++) await run(home.delete(key))
+      assert.equal(await outcomeOf(session.commit(phone)), outcome)
+    }
+  })
+
   it('redo drops a put whose TTL has passed if another writer has changed the key', async () => {
     const session = await fetched(['bread'])
     session.put(key, ['bread', 'milk'], { ttlMs })

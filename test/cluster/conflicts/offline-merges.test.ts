@@ -105,6 +105,15 @@ describe('an offline put that is redone', () => {
     assert.deepEqual(await stored(), { a: 1 })
   })
 
+  it('does not take the TTL of a value that it has never seen, and replaces', async () => {
+    const session = await fetched()
+    session.put(key, 'mine')
+    await run(office.put(key, 'theirs', { ttlMs: 60_000 }))
+    await redoAfterConflict(session)
+    const { value, expiry } = (await run(office.get(key)))!
+    assert.deepEqual([value, expiry], ['mine', 0])
+  })
+
   it('keeps its date, and so loses to a later edit under lww', async () => {
     const earlier = await fetched('base')
     const later = office.offlineSession({ wallMicros })

@@ -111,7 +111,9 @@ export class ReferenceKey {
     const expiresAt = inherits ? theirExpiry : write.expiresAt
     const store = (outcome: Outcome, result: Doc | undefined, madeAt: number): Outcome =>
       this.store(outcome, result, expiresAt, madeAt, start !== 'same')
-    if (isBase && count === base.count) return store('APPLIED', value, editedAt)
+    const hasStayedEmpty = this.versions.slice(base.count).every((it) => !it.value && it.followsGap)
+    if (isBase && (count === base.count || (!before && hasStayedEmpty)))
+      return store('APPLIED', value, editedAt)
     if (policy === 'lww' && head !== undefined && head.madeAt > editedAt)
       return this.store('LOST', current, theirExpiry, head.madeAt, false)
     const creates = before === undefined || start !== 'same'

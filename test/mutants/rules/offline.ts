@@ -74,6 +74,14 @@ export const OFFLINE: MutantGroup = {
       caughtBy: ACTUAL,
     },
     {
+      name: 'empty-delete-wins-offline',
+      rule: 'under lww, an offline creation does not lose to a delete that removed nothing',
+      where: 'src/versions/evaluate-offline.ts',
+      find: 'edit.isHeadTheBase && hasStayedEmpty(',
+      put: "policy !== 'lww' && edit.isHeadTheBase && hasStayedEmpty(",
+      caughtBy: ACTUAL,
+    },
+    {
       name: 'redo-replays-stored-edits',
       rule: 'redo skips the edits that receipts cover',
       where: 'src/client/api/offline/offline-session.ts',

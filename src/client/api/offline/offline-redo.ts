@@ -97,8 +97,10 @@ export function redone(
       continue
     }
     const value = mergedPut(state, before, theirs, mine, { text: given.text, paths })
-    // As in a merge, the stored TTL stays unless the put has changed it.
-    const expiry = contents.expiry === before.expiry ? undefined : put.expiry
+    // As in a merge, the stored TTL stays unless the put has changed it, or replaces the value that
+    // another writer has created.
+    const isOwnValue = before.value === undefined && value === mine
+    const expiry = contents.expiry === before.expiry && !isOwnValue ? undefined : put.expiry
     next = appended(next, { ...put, value, expiry })
   }
   return next
