@@ -9,6 +9,7 @@ export const READINGS = {
   ttl: 'applies the field "ttl" to each key',
   keyspace: 'stores each row in the keyspace that its field "keyspace" names',
   totals: 'stores rows that look like totals or footers',
+  'short-rows': 'reads the last cells of every short row as empty',
   'json-types': 'reads every cell that is valid JSON as JSON',
   rounding: 'rounds long numbers to the nearest double',
   'short-years': `reads a year of two digits as one from ${1900 + CENTURY_PIVOT} to ${1999 + CENTURY_PIVOT}`,

@@ -20,6 +20,7 @@ import {
   type Fields,
   type LoadRow,
 } from './row.ts'
+import { ColumnKinds } from './short-rows.ts'
 import type { Member } from './target-collection.ts'
 import { PAUSE, type Chunks } from './text-stream.ts'
 
@@ -42,14 +43,20 @@ export async function* csvRecords(
   for (let line = 1; line < layout.line; line++) yield skipped(line)
   const reader = new CsvCells(layout, options)
   let firstShortLine: number | undefined
-  const onShortRow = (line: number): void => {
+  const kinds = new ColumnKinds(layout.fields.length)
+  const onShortRow = ({ line, record }: CsvRow): void => {
+    const column = kinds.misplacedIn(record) + 1
+    if (column > 0) {
+      const problem = `the row is short, and cell ${column} fits only a later column, so add the missing cell`
+      checkAccepted('short-rows', options, problem)
+    }
     firstShortLine ??= line
     options.warn?.(
       `line ${firstShortLine} is the first with fewer cells than the header; the last cells of such rows are read as empty`,
     )
   }
   const rows = withWidths(
-    batches(csvRows(chunks, layout, options), reader.dialect, options),
+    batches(csvRows(chunks, layout, options), reader.dialect, kinds, options),
     layout,
     options,
   )
@@ -76,6 +83,7 @@ export async function* csvRecords(
 async function* batches(
   rows: AsyncIterable<CsvRow | typeof PAUSE>,
   dialect: Dialect,
+  kinds: ColumnKinds,
   { isPipe = false }: CsvOptions,
 ): AsyncGenerator<CsvRow[]> {
   const held: CsvRow[] = []
@@ -91,6 +99,7 @@ async function* batches(
     for await (const row of rows) {
       if (row === PAUSE) continue
       dialect.observe(row.line, row.record)
+      kinds.observe(row.record)
       held.push(row)
       bytes += row.size
       if (hasContent(row)) count++
@@ -135,7 +144,7 @@ interface RowChecks {
   /** Maximum number of cells in a row, including empty ones. */
   readonly width: number
   readonly reader: CsvCells
-  readonly onShortRow: (line: number) => void
+  readonly onShortRow: (row: CsvRow) => void
   readonly isTotal: boolean
 }
 
@@ -155,7 +164,7 @@ function loadRowOf(
     throw usageError(`expected ${fields.length} columns, found ${used}: ${QUOTE_ADVICE}`)
   if (cells.length < neededColumns(fields, options)) {
     checkShortRow(row, layout, options)
-    onShortRow(row.line)
+    onShortRow(row)
   }
   // Part of a cell has moved into a column that would otherwise be empty.
   if (cells.length > width && fields.length > 2) {

@@ -245,6 +245,20 @@ describe('kvctl load: input', () => {
     assert.deepEqual((await read('key,ttl,value\na,5m\n')).pairs, [['a', '']])
   })
 
+  it('stops at a short row whose cells fit only later columns', async () => {
+    const files = [
+      'id,weight,note\na,1,x\nb,Ada\n',
+      'id;note;sent\nb;2026-01-13\na;x;2026-01-14\n',
+      'id\twidth\tdepth\tnote\na\t1\t2\tx\nb\ty\n',
+    ]
+    for (const text of files) {
+      await assert.rejects(load(text), /the row is short.*--accept short-rows/)
+      const accepted = await load(text, { accept: ['short-rows'] })
+      assert.deepEqual([Object.keys(accepted.documents).length, accepted.errors], [2, ''])
+    }
+    assert.equal((await load('id,weight,note\na,1,x\nc,light,y\nb,Ada\n')).errors, '')
+  })
+
   it('does not suspect a complete last row that lacks its line break', async () => {
     const { pairs, warnings } = await warned('key,value\na,1250.50\nb,12')
     assert.deepEqual([pairs.at(-1), warnings], [['b', '12'], ''])
