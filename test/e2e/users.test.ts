@@ -186,6 +186,15 @@ describe('users of a secure cluster', () => {
       await assert.rejects(RingKv.connect(cluster.endpoints, login), refusal)
       await assert.rejects(RingKv.connectAdmin(cluster.endpoints, login), refusal)
     }
+    const admin = new AdminClient(cluster.endpoints, { timeoutMs: 5000 })
+    const changes = [
+      admin.call('AddUser', { name: 'dee', password: PASSWORD }),
+      admin.call('SetPassword', { name: 'cy', password: PASSWORD }),
+      admin.call('SetPassword', { name: 'cy', oldPassword: PASSWORD }),
+    ]
+    await Promise.all(
+      changes.map((change) => assert.rejects(change, /password would be sent unencrypted/)),
+    ).finally(() => admin.close())
     for (const args of [['get', 'a:1'], ['status']]) {
       const child = new Child(kvctlProgram(), [...args, '--endpoints', cluster.endpoints[0]!], {
         environment: { RINGKV_USER: 'cy', RINGKV_PASSWORD: PASSWORD },

@@ -20,7 +20,7 @@ import { wire } from '../../../net/wire/protobuf.ts'
 import { ClusterPin, SEEDS_AT_ONCE } from '../../dispatch/cluster-pin.ts'
 import { closedError, decodeError } from '../../wire/errors.ts'
 import { plainReason } from '../../wire/reasons.ts'
-import { checkLogin, type LoginOptions } from '../connection/login-options.ts'
+import { checkLogin, checkPasswords, type LoginOptions } from '../connection/login-options.ts'
 import {
   credentialsProvider,
   type ClientFiles,
@@ -69,6 +69,7 @@ export class AdminConnections {
   /** All open links, including replaced ones. */
   private readonly open = new Set<Link>()
   private readonly getCredentials: CredentialsProvider
+  private readonly tls: ClientFiles | undefined
   private readonly login: LoginOptions
   private readonly shared: SharedAccess | undefined
   /** Undefined = the shared token, if there is one. */
@@ -88,6 +89,7 @@ export class AdminConnections {
     this.cluster = cluster instanceof ClusterPin ? cluster : new ClusterPin(cluster, realScheduler)
     this.getCredentials = shared?.getCredentials ?? credentialsProvider(tls)
     this.shared = shared
+    this.tls = tls
     this.login = login
     this.token = login.token
     if (login.password !== undefined && shared === undefined) this.reloginAtMs = 0
@@ -146,6 +148,7 @@ export class AdminConnections {
     timeoutMs: number,
     connectTimeoutMs: number,
   ): Promise<AdminResponse<Name>> {
+    checkPasswords(request, this.tls)
     const endMs = realClock.monotonicMs() + timeoutMs
     const leftMs = (): number => endMs - realClock.monotonicMs()
     const logsIn = realClock.monotonicMs() >= this.reloginAtMs

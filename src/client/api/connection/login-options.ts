@@ -33,11 +33,20 @@ export function checkLogin(
   if (user !== undefined && token !== undefined) {
     throw invalid('specify a password or a token, not both')
   }
-  if (tls === undefined && (password ?? token) !== undefined) {
-    throw invalid(
-      `without TLS, the ${password === undefined ? 'token' : 'password'} would be sent unencrypted: give the cluster's CA (the option tls, or --tls-ca). An insecure cluster needs no login`,
-    )
-  }
+  if (tls === undefined && (password ?? token) !== undefined)
+    throw unencrypted(password === undefined ? 'token' : 'password')
+}
+
+/** Throws `INVALID_ARGUMENT` if an admin request would carry a password without TLS. */
+export function checkPasswords(request: object, tls: ClientFiles | undefined): void {
+  const { password = '', oldPassword = '' } = request as Record<string, unknown>
+  if (tls === undefined && (password !== '' || oldPassword !== '')) throw unencrypted('password')
+}
+
+function unencrypted(secret: string): Error {
+  return invalid(
+    `without TLS, the ${secret} would be sent unencrypted: give the cluster's CA (the option tls, or --tls-ca). An insecure cluster has no users, and needs no login`,
+  )
 }
 
 /** The user whose credentials these are; undefined if there are none. The nodes verify them. */
