@@ -3,13 +3,11 @@
  * encodes its tags, and the rule `first` includes the prefix. The other spelling is only reported,
  * never selected, since it could be the name of another owner.
  */
+import { RingKvError } from '../base/errors.ts'
 import { keyText, type Key } from '../base/ids.ts'
 import { orderedInteger, orderedText } from './ordered-parts.ts'
 import { quoted } from '../base/printable.ts'
 import { determinesPartition, partitionOf, type PartitionRule } from './token.ts'
-
-/** How long a call may wait for the check, in milliseconds. Other shards may be down. */
-export const PARTITION_CHECK_MS = 500
 
 export interface NamedPartition {
   /** The partition that the call selects. */
@@ -57,6 +55,14 @@ export async function findMisnaming(
     return misnaming(named, `such keys are in the partition ${quoted(keyText(other))}`)
   }
   return undefined
+}
+
+/**
+ * Whether a check has failed for good, as for a user who may not read other partitions. The empty
+ * result then stands. After any other failure, nobody knows whether it is the one that was meant.
+ */
+export function isUncheckable(error: unknown): boolean {
+  return error instanceof RingKvError && error.retry === 'no' && error.code !== 'DEADLINE'
 }
 
 export function misnaming(

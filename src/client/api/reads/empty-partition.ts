@@ -1,11 +1,7 @@
 /** Fails a call that finds nothing because its `partition` is misnamed (misnamed-partition.ts). */
-import { invalid, RingKvError } from '../../../base/errors.ts'
+import { hasCode, invalid } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
-import {
-  findMisnaming,
-  otherPartitions,
-  PARTITION_CHECK_MS,
-} from '../../../model/misnamed-partition.ts'
+import { findMisnaming, isUncheckable, otherPartitions } from '../../../model/misnamed-partition.ts'
 import { toKeyBound, type KeyInput } from '../../wire/keys.ts'
 import { getCollection } from '../admin/collections.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -15,6 +11,8 @@ import { namedPartition, type PartitionOption } from '../options/partition-optio
 /** The pause between the checks of a silent watch doubles within these bounds, in milliseconds. */
 const FIRST_PAUSE_MS = 250
 const PAUSE_MAX_MS = 3_600_000
+/** How long one of those checks may hold back the events, in milliseconds. */
+const WATCH_CHECK_MS = 500
 
 /** The options of a call that has been accepted. */
 interface Selection extends PartitionOption, KeyspaceOptions {
@@ -25,7 +23,8 @@ interface Selection extends PartitionOption, KeyspaceOptions {
 
 /**
  * Call it after an empty result. Returns whether a later check may find more.
- * @throws `INVALID_ARGUMENT` if the partition has no keys, and another spelling of it has.
+ * @throws `INVALID_ARGUMENT` if the partition has no keys, and another spelling of it has. The
+ *   error of a read, if that cannot be found out within the call's timeout.
  */
 export async function checkEmptyPartition(
   core: ClientCore,
@@ -36,11 +35,10 @@ export async function checkEmptyPartition(
   const keyspace = core.keyspaceOf(selection)
   const unprefixed = namedPartition(core, keyspace, partition, '' as Key)
   if (unprefixed.rule.kind !== 'first' && otherPartitions(unprefixed).length === 0) return false
-  const timeoutMs = Math.min(selection.timeoutMs ?? Infinity, PARTITION_CHECK_MS)
   let problem: string | undefined
   try {
-    const deadlineMs = core.deadline({ timeoutMs })
-    const named = { ...unprefixed, prefix: await prefixOf(core, selection, timeoutMs) }
+    const deadlineMs = core.deadline(selection)
+    const named = { ...unprefixed, prefix: await prefixOf(core, selection) }
     problem = await findMisnaming(named, (key) => {
       const keys = { keyspace, prefix: keyBytes(named.prefix), partitionOf: keyBytes(key) }
       const request = { countPartition: { ...keys, limit: 1 } }
@@ -49,19 +47,25 @@ export async function checkEmptyPartition(
     })
     if (problem === undefined) return otherPartitions(named).length > 0
   } catch (error) {
-    // The caller has its result, whatever becomes of the check.
-    return error instanceof RingKvError && error.retry !== 'no'
+    if (isUncheckable(error)) return false
+    throw error
   }
   throw invalid(problem)
 }
 
-async function prefixOf(core: ClientCore, selection: Selection, timeoutMs: number): Promise<Key> {
-  const { collection, prefix = '' } = selection
+async function prefixOf(core: ClientCore, selection: Selection): Promise<Key> {
+  const { collection, prefix = '', timeoutMs, signal } = selection
   if (collection === undefined) return toKeyBound(prefix, 'the prefix')
   const keyspace = core.keyspaceOf(selection)
   return keyOfBytes(
     core.dispatcher.routes.collections.prefixOf(keyspace, collection) ??
-      (await getCollection(core, collection, { keyspace, timeoutMs })).prefixBytes,
+      (
+        await getCollection(core, collection, {
+          keyspace,
+          ...(timeoutMs && { timeoutMs }),
+          ...(signal && { signal }),
+        })
+      ).prefixBytes,
   )
 }
 
@@ -80,7 +84,13 @@ export function checkingPartition<Item>(
   const check = async (): Promise<void> => {
     dueMs = core.dispatcher.nowMs() + pauseMs
     pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS)
-    if (!(await checkEmptyPartition(core, selection))) isInDoubt = false
+    const mayFindMore = await checkEmptyPartition(core, { ...selection, timeoutMs: WATCH_CHECK_MS })
+      // A watch waits out failures, and the check is repeated.
+      .catch((error: unknown) => {
+        if (hasCode(error, 'INVALID_ARGUMENT')) throw error
+        return true
+      })
+    if (!mayFindMore) isInDoubt = false
   }
   const next = items.next.bind(items)
   const isDue = (signal: AbortSignal): Promise<boolean> =>

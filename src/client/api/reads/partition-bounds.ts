@@ -2,7 +2,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { endOfPrefix, keyBytes, keyOfBytes, keyText, type Key } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
-import { PARTITION_CHECK_MS } from '../../../model/misnamed-partition.ts'
+import { isUncheckable } from '../../../model/misnamed-partition.ts'
 import { determinesPartition, partitionOf, type PartitionRule } from '../../../model/token.ts'
 import { decodePartitionRule } from '../../dispatch/routes.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -11,6 +11,9 @@ import type { ScanRequest, ScanResponse } from './scan-request.ts'
 
 /** The keys that are read to tell whether a range has tags. */
 const SAMPLE_KEYS = 20
+/** A client remembers this many prefixes whose keys have tags, since the check asks every shard. */
+const TAGGED_MAX = 1000
+const taggedPrefixes = new WeakMap<ClientCore, Set<string>>()
 
 /** The bounds of a scan, watch or deletion, as in its request. */
 type Bounds = Pick<ScanRequest, 'prefix' | 'start' | 'end' | 'partitionOf'>
@@ -34,7 +37,7 @@ export function checkScannedPartition(
 /**
  * Call it after an empty result. With `partitionOf: 'ada'`, the prefix `order:` finds only keys
  * such as `order:{ada}:1`. The partition is simply empty, unless the range's keys have no tags.
- * @throws `KEY_INVALID` if they have none.
+ * @throws `KEY_INVALID` if they have none. The error of a read, if they cannot be read in time.
  */
 export async function checkEmptyRange(
   core: ClientCore,
@@ -45,6 +48,9 @@ export async function checkEmptyRange(
   const keyspace = core.keyspaceOf(options)
   const rule = core.dispatcher.routes.ruleOf(keyspace)
   if (prefix === '' || named === '' || !rule || mayContain(prefix, named, rule)) return
+  const tagged = taggedPrefixes.get(core) ?? new Set()
+  const range = `${core.dispatcher.routes.keyspaceIdOf(keyspace)}/${prefix}`
+  if (tagged.has(range)) return
   const scan = {
     keyspace,
     prefix: keyBytes(prefix),
@@ -52,18 +58,22 @@ export async function checkEmptyRange(
     keysOnly: true,
     limit: SAMPLE_KEYS,
   }
-  const timeoutMs = Math.min(options.timeoutMs ?? Infinity, PARTITION_CHECK_MS)
   const keys = await core
     .invoke(
       { kind: 'read', request: { scan } },
-      core.deadline({ timeoutMs }),
+      core.deadline(options),
       options.signal,
       (response) => (response.scan?.rows ?? []).map(({ key }) => keyOf(key)),
     )
-    // The caller has its result, whatever becomes of the check.
-    .catch(() => [])
-  if (keys.length > 0 && !keys.some((key) => determinesPartition(key, { kind: 'key' })))
+    .catch((error: unknown) => {
+      if (isUncheckable(error)) return []
+      throw error
+    })
+  if (keys.length === 0) return
+  if (!keys.some((key) => determinesPartition(key, { kind: 'key' })))
     throw mismatch(prefix, named, 'have no {tag}, and are not')
+  if (tagged.size >= TAGGED_MAX) tagged.clear()
+  taggedPrefixes.set(core, tagged.add(range))
 }
 
 function mismatch(prefix: Key, named: Key, finding: string): RingKvError {

@@ -1,7 +1,7 @@
 /** Lets a route take the name of a collection in place of a prefix, and that of a partition. */
-import { invalid, RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
-import { findMisnaming, PARTITION_CHECK_MS } from '../../../model/misnamed-partition.ts'
+import { findMisnaming, isUncheckable } from '../../../model/misnamed-partition.ts'
 import { keyOfPartition } from '../../../model/partition-name.ts'
 import { collectionNamed } from '../../../placement/state/collections.ts'
 import type { ApiRequest } from './route.ts'
@@ -21,8 +21,9 @@ export function partitionKeyOf(request: ApiRequest<Partition>): Uint8Array | nul
 }
 
 /**
- * Call it after an empty result. A check that cannot finish passes.
- * @throws RingKvError INVALID_ARGUMENT if the keys spell the request's `partition` differently
+ * Call it after an empty result.
+ * @throws RingKvError INVALID_ARGUMENT if the keys spell the request's `partition` differently, and
+ *   the error of a read if that cannot be found out in time
  */
 export async function checkEmptyPartition(
   request: ApiRequest<Partition & Selection>,
@@ -33,16 +34,13 @@ export async function checkEmptyPartition(
   const collection = collectionNamed(stored, query.collection ?? '')
   const prefix = collection?.prefix ?? keyOfBytes(bytesOfParameter(query.prefix) ?? Buffer.of())
   const name = query.partition as Key
-  const untilLeftMs = Math.max(exchange.leftMs - PARTITION_CHECK_MS, exchange.leftMs / 2)
-  const hasKeys = async (key: Key): Promise<boolean> => {
-    const timeoutMs = Math.floor(exchange.leftMs - untilLeftMs)
-    if (timeoutMs <= 0) throw new RingKvError('DEADLINE', 'no time is left for the check')
+  const hasKeys = (key: Key): Promise<boolean> => {
     const keys = { keyspace, prefix: keyBytes(prefix), partitionOf: keyBytes(key), limit: 1 }
-    return exchange.ask('countPartition', keys, ({ count }) => Boolean(count!.count), timeoutMs)
+    return exchange.ask('countPartition', keys, ({ count }) => Boolean(count!.count))
   }
   const named = { selected: name, given: name, prefix, rule: stored.partition }
   const problem = await findMisnaming(named, hasKeys).catch((error: unknown) => {
-    if (error instanceof RingKvError) return undefined
+    if (isUncheckable(error)) return undefined
     throw error
   })
   if (problem !== undefined) throw invalid(problem)

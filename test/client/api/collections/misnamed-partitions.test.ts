@@ -1,5 +1,6 @@
 /** A `partition` that selects nothing, because the keys spell it differently. */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import {
   orderedKey,
   type Collection,
@@ -9,6 +10,7 @@ import {
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { OrderedData } from '../../../cluster/rig/ordered-data.ts'
 import { RigAdmin } from '../../../cluster/rig/rig-admin.ts'
+import { delayReads } from '../../../cluster/rig/slow-reads.ts'
 
 type Partition = Required<PartitionOption>['partition']
 type Seats = Collection<{ n: number }>
@@ -91,7 +93,10 @@ describe('a misnamed partition', () => {
     const partition = { kind: wire.PartitionRule.Kind.KIND_FIRST, parts: 2, separator: ':' }
     await run(new RigAdmin(data.cluster).call('CreateKeyspace', { name: 'first', partition }))
   })
-  afterEach(() => data.cluster.assertHealthy())
+  afterEach(() => {
+    sinon.restore()
+    data.cluster.assertHealthy()
+  })
 
   for (const [what, { keyspace, id, wrong, right }] of Object.entries(SPELLINGS)) {
     it(`fails a transaction that checks a limit and writes keys with ${what}`, async () => {
@@ -125,6 +130,32 @@ describe('a misnamed partition', () => {
     const watching = assert.rejects(watchFor(watched.watch({ partition: 'A B' })), /"A\$20B"/)
     await data.cluster.time.pass(1000)
     await run(Promise.all([watching, watched.put(tagged('A B')(1), { n: 1 })]))
+  })
+
+  it('is noticed by a slow check, and is not taken for empty if the check times out', async () => {
+    const seats = await define()
+    await run(seats.put(tagged('A B')(1), { n: 1 }))
+    const checks = delayReads(data.cluster.time, 3000, ({ body }) => body === 'countPartition')
+    for (const name of ['query', 'list', 'strict query'])
+      await assert.rejects(run(READS[name]!(seats, 'A B')), REFUSAL, name)
+    assert(checks.length >= 3)
+    const hurried = seats.query('byN', { partition: 'A B', timeoutMs: 1000 })
+    await assert.rejects(run(hurried), { code: /^(DEADLINE|NO_QUORUM)$/ })
+    await data.cluster.time.pass(5000)
+  })
+
+  it('is noticed in a range without tags by a slow check, which a range with tags needs once', async () => {
+    await data.put(['plain:ada:1', 'tagged:{bob}:1'])
+    const isCheck = ({ scan }: wire.Request): boolean => scan?.partitionOf?.length === 0
+    const checks = delayReads(data.cluster.time, 3000, isCheck)
+    const page = (prefix: string, timeoutMs = 10_000) =>
+      run(data.kv.scanPage({ prefix, partitionOf: 'ada', timeoutMs }))
+    await assert.rejects(page('plain:'), { code: 'KEY_INVALID', message: /have no \{tag\}/ })
+    await assert.rejects(page('plain:', 1000), { code: /^(DEADLINE|NO_QUORUM)$/ })
+    await data.cluster.time.pass(5000)
+    checks.length = 0
+    for (let i = 0; i < 3; i++) assert.deepEqual((await page('tagged:')).rows, [])
+    assert.equal(checks.length, 1)
   })
 
   it('is not suspected if both spellings are partitions in use', async () => {

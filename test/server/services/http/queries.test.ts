@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { defineCommand, isAccepted } from '../../../cluster/rig/query-model.ts'
+import { delayReads } from '../../../cluster/rig/slow-reads.ts'
 import { assertProblem, BASE, useApi, type ApiRig } from './api-rig.ts'
 
 const MINE = 'collection=issues&index=mine'
@@ -84,6 +86,16 @@ describe('queries and counts over HTTP', () => {
     }
     for (const route of reads)
       for (const name of ['A$20B', 'B%20C']) await api.ok(`GET /${route}&partition=${name}`)
+  })
+
+  it('refuse such a partition even if its check is slow', async () => {
+    await api.ok(`PUT /keys/issue:${encodeURIComponent('{A$20B}#1')}`, { owner: 'ada' })
+    const checks = delayReads(api.cluster.time, 1000, ({ body }) => body === 'countPartition')
+    const refusal = await api
+      .send(`GET /query?${MINE}&partition=A%20B`)
+      .finally(() => sinon.restore())
+    assertProblem(refusal, 400, 'INVALID_ARGUMENT', /are in the partition "A\$20B"/)
+    assert.equal(checks.length, 2)
   })
 
   it('reject bad parameters', async () => {

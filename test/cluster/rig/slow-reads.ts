@@ -1,0 +1,24 @@
+/** Delays some requests in every gateway, as the failover of their shards would. */
+import sinon from 'sinon'
+import type { wire } from '../../../src/net/wire/protobuf.ts'
+import { Gateway } from '../../../src/server/gateway/gateway.ts'
+import type { RigTime } from './rig-time.ts'
+
+/** Lasts until `sinon.restore()`. Returns the requests that were delayed. */
+export function delayReads(
+  time: RigTime,
+  delayMs: number,
+  isSlow: (request: wire.Request) => boolean,
+): wire.Request[] {
+  const delayed: wire.Request[] = []
+  const stub = sinon.stub(Gateway.prototype, 'request')
+  stub.callsFake(function (this: Gateway, from, request) {
+    const run = (): void => stub.wrappedMethod.call(this, from, request)
+    if (!isSlow(request)) run()
+    else {
+      delayed.push(request)
+      time.after(delayMs, run)
+    }
+  })
+  return delayed
+}
