@@ -108,6 +108,7 @@ export const FEATURES = {
   namedCoordinators: gated(15, 'recovering the transactions of a failed node without a delay'),
   sharedMachines: gated(15, 'initial shards that avoid unlabeled nodes of one machine'),
   popSizes: gated(15, 'large pops that wait for the memory of their responses'),
+  otherSenders: gated(15, "refusing to report another user's write as aborted"),
   keptOutcomes: applied(15, 'keeping an unknown outcome without the later ones of its client'),
 }
 

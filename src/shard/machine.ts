@@ -409,6 +409,14 @@ export class ShardMachine {
     return prepared.find(id) !== undefined || outcomes.find(id, lastTimestamp) !== undefined
   }
 
+  /** Whether the operation with exactly this id is prepared here, or has taken effect. */
+  mayHaveWritten(id: OperationId): boolean {
+    const { prepared, outcomes, lastTimestamp } = this.state
+    const outcome = outcomes.find(id, lastTimestamp)
+    if (outcome === undefined) return prepared.find(id)?.id.expiry === id.expiry
+    return outcome.kind !== 'rejected' && outcomes.knownUntil(id, lastTimestamp) === id.expiry
+  }
+
   /**
    * All prepare records whose outcome is not known here, for the recovery of overdue transactions.
    */

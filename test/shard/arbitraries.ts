@@ -515,6 +515,7 @@ export const aRead = fc.oneof(
       ),
     ),
   }),
+  plain({ kind: fc.constant('unused-ids'), at: aTimestamp, ids: fc.array(anId) }),
   plain({ kind: fc.constant('conflicts'), ...keyed, at: aTimestamp, limit: fc.nat() }),
 ) as fc.Arbitrary<Read>
 

@@ -5,10 +5,12 @@ import {
   readKey,
   readKeyspace,
   readList,
+  readOperationId,
   readRangeCheck,
   readReadCheck,
   readTimestamp,
   writeList,
+  writeOperationId,
   writeRangeCheck,
   writeReadCheck,
 } from '../rows/field-codecs.ts'
@@ -31,6 +33,7 @@ const KINDS = [
   'ordered',
   'get-with-interval',
   'get-sizes',
+  'unused-ids',
 ] as const
 
 const HAS_TOKEN = 1
@@ -86,6 +89,9 @@ export function encodeRead(read: Read): Buffer {
       writeList(writer, read.reads, writeReadCheck)
       writeList(writer, read.ranges, writeRangeCheck)
       break
+    case 'unused-ids':
+      writeList(writer, read.ids, writeOperationId)
+      break
     case 'conflicts':
       writer.varint(read.keyspace).latin1(read.key).varint(read.limit)
       break
@@ -123,6 +129,7 @@ function readRead(reader: ByteReader): Read {
   if (kind === 'reserve' || kind === 'renew' || kind === 'release') {
     return readReservationRead(reader, kind, at)
   }
+  if (kind === 'unused-ids') return { kind, at, ids: readList(reader, readOperationId) }
   if (kind === 'confirm') {
     const reads = readList(reader, readReadCheck)
     return { kind, at, reads, ranges: readList(reader, readRangeCheck) }

@@ -198,6 +198,16 @@ export type Read =
     }
   | {
       /**
+       * Checks that none of these operations is prepared or has taken effect in this shard. It is
+       * rejected with `PERMISSION_DENIED` otherwise. Needs cluster version 15.
+       */
+      readonly kind: 'unused-ids'
+      readonly ids: readonly OperationId[]
+      /** Always 0. */
+      readonly at: Timestamp
+    }
+  | {
+      /**
        * A long poll for the changes since the resolved timestamp `at` (0 = from now on). The leader
        * responds when there are changes or after a timeout. It tracks what it has sent to each
        * watcher, so the next request, which acknowledges the last response, receives only newer

@@ -20,6 +20,7 @@ const UNBOUND = releaseOf(RELEASE.versions.slice(0, 3))
 const CLIENT = 7
 const MAX_TTL_MICROS = 599_000_000
 const { OUTCOME_ABORTED, OUTCOME_COMMITTED } = wire.ResolveResponse.Outcome
+const OTHER_SENDER = { code: 'PERMISSION_DENIED', message: /another user has sent/ }
 
 type Header = wire.WriteHeader.$Properties
 type Body = Parameters<RigClient['ask']>[0]
@@ -98,6 +99,17 @@ describe('an operation id in a new secure cluster', () => {
       await ask(sessionOf('eve', 3), body)
       assert.equal(await counterOf(keys[0]!), 2)
     })
+
+    it(`does not tell another user that ${kind} was aborted`, async () => {
+      const keys = [...keysOfShards(cluster, `foreign ${kind}`).values()]
+      const header = newHeader()
+      await ask(sessionOf('ada', 1), bodyOf(header, keys))
+      for (const gateway of [1, 2, 3])
+        await assert.rejects(resolve(sessionOf('eve', gateway), header.id, ...keys), OTHER_SENDER)
+      const own = { id: header.id!, keys: [{ key: Buffer.from(keys[0]!) }], user: 'eve' }
+      const named = await ask(sessionOf('eve', 1), { resolve: own })
+      assert.equal(named.resolve!.outcome, OUTCOME_ABORTED)
+    })
   }
 
   it('stores the batch item and applies the range delete of a second user', async () => {
@@ -123,14 +135,22 @@ describe('an operation id in a new secure cluster', () => {
     assert.equal(await counterOf('marked'), 2)
   })
 
-  it("is neither aborted nor revealed by another user's Resolve", async () => {
+  it("is not aborted by another user's Resolve", async () => {
     const [early, late] = [newHeader(), newHeader()]
     assert.equal(await resolve(sessionOf('eve', 1), early.id, 'resolved'), OUTCOME_ABORTED)
     for (const header of [early, late]) {
       await ask(sessionOf('ada', 2), { increment: { header, ...increment('resolved') } })
-      assert.equal(await resolve(sessionOf('eve', 1), header.id, 'resolved'), OUTCOME_ABORTED)
+      await assert.rejects(resolve(sessionOf('eve', 1), header.id, 'resolved'), OTHER_SENDER)
       assert.equal(await resolve(sessionOf('ada', 3), header.id, 'resolved'), OUTCOME_COMMITTED)
     }
+  })
+
+  it("is reported as aborted despite another user's Resolve, or write with another expiry", async () => {
+    const { id } = newHeader()
+    const header = { id: { ...id, expiry: id!.expiry! + 1 } }
+    await ask(sessionOf('admin', 1), { increment: { header, ...increment('unsent') } })
+    for (const user of ['eve', 'ada'])
+      assert.equal(await resolve(sessionOf(user, 2), id, 'unsent'), OUTCOME_ABORTED)
   })
 
   it('is resolved only by the sender that the Resolve names', async () => {
@@ -150,7 +170,7 @@ describe('an operation id in a new secure cluster', () => {
     const body = { increment: increment('minted') }
     const { id } = (await ask(unaryCallerOf('ada', 1), body)).written!
     assert.equal(await resolve(unaryCallerOf('ada', 2), id, 'minted'), OUTCOME_COMMITTED)
-    assert.equal(await resolve(unaryCallerOf('eve', 2), id, 'minted'), OUTCOME_ABORTED)
+    await assert.rejects(resolve(unaryCallerOf('eve', 2), id, 'minted'), OTHER_SENDER)
     const header = { id: { ...id, sequence: 1e9 }, lowWater: 1e9 }
     await ask(unaryCallerOf('eve', 1), { increment: { ...body.increment, header } })
     await ask(unaryCallerOf('ada', 1), body)

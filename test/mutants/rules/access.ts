@@ -111,8 +111,16 @@ export const ACCESS_GROUP: MutantGroup = {
       name: 'resolve-ignores-the-user',
       rule: 'Resolve looks up an operation id under the calling user',
       where: 'src/server/gateway/txn/transactions.ts',
-      find: 'context.storedId(from, decodeOperationId(body.id, from.client), body.user)',
-      put: 'decodeOperationId(body.id, from.client)',
+      find: 'context.storedId(from, sent, body.user)',
+      put: 'sent',
+      caughtBy: { tests: [IDS] },
+    },
+    {
+      name: 'resolve-overlooks-other-senders',
+      rule: "Resolve does not report another user's committed write as aborted",
+      where: 'src/server/gateway/txn/other-senders.ts',
+      find: 'done(error)',
+      put: 'done()',
       caughtBy: { tests: [IDS] },
     },
     {

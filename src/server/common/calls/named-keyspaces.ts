@@ -15,6 +15,7 @@ export function keyspacesOfCommand(command: Command): KeyspaceId[] {
 
 /** None for an export, which names its keyspace by id. */
 export function keyspacesOfRead(read: Read): KeyspaceId[] {
+  if (read.kind === 'unused-ids') return []
   if (read.kind === 'confirm') return [...read.reads, ...read.ranges].map((it) => it.keyspace)
   if (read.kind === 'reserve') return read.keys.map(({ keyspace }) => keyspace)
   return 'keyspace' in read && read.kind !== 'export' ? [ownerOf(read.keyspace)] : []

@@ -15,6 +15,7 @@ export const READ_REPLIES = {
   scan: ['page'],
   ordered: ['ordered'],
   confirm: ['confirmed'],
+  'unused-ids': ['confirmed'],
   changes: ['changes'],
   conflicts: ['conflicts'],
   export: ['export'],

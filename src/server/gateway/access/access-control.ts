@@ -162,6 +162,12 @@ export class AccessControl {
     }
   }
 
+  /** Also those that were dropped. */
+  userNames(): string[] {
+    const { users = [], dropped = [] } = this.rules ?? {}
+    return [...users, ...dropped].map(({ name }) => name)
+  }
+
   /** Whether the caller's open sessions and streams may continue. */
   isStillValid(identity: Identity | undefined): boolean {
     if (!this.isSecure) return true

@@ -27,6 +27,7 @@ import { validateReads } from './read-only-validation.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { commitOnePhase } from './one-phase-commit.ts'
 import type { OneShotReservations } from './one-shot-reservations.ts'
+import { checkOtherSenders } from './other-senders.ts'
 import { awaitPopMemory } from '../lists/pop-memory.ts'
 import { recallPop } from '../lists/recall-pop.ts'
 import { participantsOf, tokensOf } from '../shared/shard-fragments.ts'
@@ -148,7 +149,8 @@ export class GatewayTransactions {
   ): void {
     const { context } = this
     const { version } = context.cluster.view
-    const id = context.storedId(from, decodeOperationId(body.id, from.client), body.user)
+    const sent = decodeOperationId(body.id, from.client)
+    const id = context.storedId(from, sent, body.user)
     const { tokens, pop, locations } = locateOperation(context, id, body)
     const participants = participantsOf(context.shards, tokens)
     const { transactions } = context.options
@@ -165,6 +167,13 @@ export class GatewayTransactions {
         } catch (error) {
           context.respondError(from, request.id, error)
         }
+        return
+      }
+      if (outcome.kind === 'aborted' && !body.user) {
+        checkOtherSenders(context, { sent, own: id, tokens, deadlineMs }, (error) => {
+          if (error) context.respondError(from, request.id, error)
+          else from.respond(request.id, { resolve: { outcome: codes.OUTCOME_ABORTED } })
+        })
         return
       }
       if (outcome.kind !== 'committed' || outcome.wroteNothing === true) {

@@ -24,7 +24,7 @@
  * A `confirm` read validates a read-only transaction. It performs steps 1 to 3, checks that nothing
  * in the read set has changed or is locked, and checks the lease last.
  */
-import type { Key, KeyRef, Timestamp } from '../../../../base/ids.ts'
+import type { Key, KeyRef, Timestamp, OperationId } from '../../../../base/ids.ts'
 import { currentScope, runInScope } from '../../../../flow/request-scope.ts'
 import type { Stage } from '../../../../base/request-timing.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../../net/wire/response-size.ts'
@@ -68,6 +68,8 @@ type ConflictsRead = Extract<Read, { kind: 'conflicts' }>
 /** Maximum bytes that one multi-key read may load from the engine, to protect the node's memory. */
 const LOADED_BYTES_MAX = 2 * RESPONSE_BYTES_MAX
 const LOAD_LIMIT_MESSAGE = `the values of these keys exceed ${LOADED_BYTES_MAX} bytes in total: request fewer keys at once`
+const OTHER_SENDER =
+  'another user has sent an operation with this id: only its sender can resolve it. If you have used the id too, name yourself in "user"'
 /** Behind this many engine reads, a multi-key read first loads one value to learn their size. */
 const UNSAMPLED_READS_MAX = 8
 
@@ -176,6 +178,7 @@ export class ShardRead {
     if (host.isSplitInFlight) this.wait('split')
     else if (!this.canRead) this.awaitApply()
     else if (read.kind === 'conflicts') this.findConflicts(read)
+    else if (read.kind === 'unused-ids') this.checkUnused(read.ids)
     else if (read.kind === 'get' && this.at === 0) this.getNewest(read)
     else if (!this.isStable) this.awaitStable()
     else if (read.kind === 'get') this.getAt(read)
@@ -441,6 +444,12 @@ export class ShardRead {
     }
     const changed = result.kind === 'changed' ? result.key : undefined
     this.respondIfLeader({ kind: 'confirmed', changed, readAt: read.at })
+  }
+
+  private checkUnused(ids: readonly OperationId[]): void {
+    if (ids.some((id) => this.host.replica.machine.mayHaveWritten(id)))
+      this.respond(rejected('PERMISSION_DENIED', OTHER_SENDER))
+    else this.respondIfLeader({ kind: 'confirmed', changed: undefined, readAt: this.at })
   }
 
   /** Reads the current conflict log, and checks the lease afterwards. */
