@@ -34,6 +34,7 @@ const KINDS = [
   'get-with-interval',
   'get-sizes',
   'unused-ids',
+  'get-pop-size',
 ] as const
 
 const HAS_TOKEN = 1
@@ -110,7 +111,8 @@ export function encodeRead(read: Read): Buffer {
 function wireKindOf(read: Read): (typeof KINDS)[number] {
   if (read.kind !== 'get') return read.kind
   if (read.minValidUntil !== undefined) return 'get-with-interval'
-  return read.sizesOnly === true ? 'get-sizes' : 'get'
+  if (read.sizesOnly !== true) return 'get'
+  return read.pop === undefined ? 'get-sizes' : 'get-pop-size'
 }
 
 /** @throws MalformedBytes if the bytes are not exactly one read request */
@@ -135,12 +137,16 @@ function readRead(reader: ByteReader): Read {
     return { kind, at, reads, ranges: readList(reader, readRangeCheck) }
   }
   const keyspace = readKeyspace(reader)
-  if (kind === 'get' || kind === 'get-with-interval' || kind === 'get-sizes') {
+  if (
+    kind === 'get' ||
+    kind === 'get-with-interval' ||
+    kind === 'get-sizes' ||
+    kind === 'get-pop-size'
+  ) {
     const get = { kind: 'get' as const, keyspace, at, keys: readList(reader, readKey), anyReplica }
-    if (kind === 'get-sizes') {
-      const pop = reader.done ? {} : { pop: { back: reader.bool(), count: reader.varint() } }
-      return { ...get, sizesOnly: true, ...pop }
-    }
+    if (kind === 'get-sizes') return { ...get, sizesOnly: true }
+    if (kind === 'get-pop-size')
+      return { ...get, sizesOnly: true, pop: { back: reader.bool(), count: reader.varint() } }
     return kind === 'get' ? get : { ...get, minValidUntil: readTimestamp(reader) }
   }
   if (kind === 'conflicts') {
