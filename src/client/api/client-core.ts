@@ -103,6 +103,11 @@ export class ClientCore {
     )
   }
 
+  /** Spares later writes the request for a version that a node has reported. */
+  noteClusterVersion(version: number): void {
+    this.clusterVersion = Math.max(this.clusterVersion, version)
+  }
+
   /** The caller must close the result. */
   openAdmin(timeoutMs: number): AdminSession {
     if (this.dispatcher.isClosed) throw closedError()
@@ -216,7 +221,7 @@ export class ClientCore {
         ({ begin }) => begin?.clusterVersion ?? 0,
       )
       requireFeature({ clusterVersion: { number: version } }, feature, what)
-      this.clusterVersion = Math.max(this.clusterVersion, version)
+      this.noteClusterVersion(version)
     } catch (error) {
       this.dispatcher.ids.acknowledge(header.id)
       throw error
