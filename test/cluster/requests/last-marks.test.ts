@@ -8,6 +8,7 @@ import { releaseAt } from '../rig/releases.ts'
 import { keysOfShards, RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import { RigOperator } from '../rig/rig-operator.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
+import { splitShard } from '../rig/split-shard.ts'
 
 const SHARDS = 4
 const ROWS = 120
@@ -266,5 +267,28 @@ describe('a full outcome table', () => {
     const bytes = cluster.shards.map((shard) => cluster.leader(shard).replica.machine.outcomeBytes)
     assert(refused > 0 && bytes[0]! + bytes[1]! < 66 * 1024, `${refused} ${bytes.join()}`)
     assert.deepEqual(await send(), first)
+  })
+})
+
+describe('a request to keep an outcome', () => {
+  afterEach(() => cluster.assertHealthy())
+
+  it('reaches both halves of a shard that splits meanwhile', async () => {
+    await start({ settings: { initialShards: 1 } })
+    const [shard] = cluster.shards
+    const gateway = cluster.running.find((node) => node !== cluster.leader(shard!).node)!
+    const id = { sequence: 1, expiry: gateway.node.clock.peek() + 120_000_000 }
+    const keep = { id, keys: keys(40).map((key) => ({ key: Buffer.from(key) })) }
+    cluster.network.tap = ({ kind, from }) =>
+      kind === 'forward' && from === gateway.id ? 'hold' : 'pass'
+    const asked = cluster.client(gateway.id).ask({ acknowledge: { keep }, timeoutMs: 60_000 })
+    const child = await splitShard(cluster, shard!)
+    cluster.network.tap = () => 'pass'
+    cluster.network.release()
+    assert.equal((await cluster.waitFor(asked, 60_000)).acknowledge!.kept, true)
+    for (const half of [shard!, child]) {
+      const { machine } = cluster.leader(half).replica
+      assert.equal(machine['state'].outcomes.views(machine.lastTimestamp).length, 1)
+    }
   })
 })

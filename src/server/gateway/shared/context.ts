@@ -245,7 +245,11 @@ export class GatewayContext {
     for (const { token } of shards) {
       this.router.propose(token, { kind: 'keep', id }, deadlineMs, (reply) => {
         isKept &&= !(reply instanceof RingKvError)
-        if (--open === 0) done(isKept)
+        if (--open > 0) return
+        // After a split, the retry of a command has reached only one half.
+        const hasSplit = participantsOf(this.shards, tokens).length > shards.length
+        if (isKept && hasSplit) this.keep(id, tokens, deadlineMs, done)
+        else done(isKept)
       })
     }
   }
