@@ -118,7 +118,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'resolve-overlooks-other-senders',
       rule: "Resolve does not report another user's committed write as aborted",
-      where: 'src/server/gateway/txn/other-senders.ts',
+      where: 'src/server/gateway/shared/other-senders.ts',
       find: 'done(error)',
       put: 'done()',
       caughtBy: { tests: [IDS] },

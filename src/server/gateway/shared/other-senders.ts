@@ -7,8 +7,8 @@ import { RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
 import { timestamp, type OperationId, type Token } from '../../../base/ids.ts'
 import { boundId } from '../access/bound-ids.ts'
-import type { GatewayContext } from '../shared/context.ts'
-import { participantsOf } from '../shared/shard-fragments.ts'
+import type { GatewayContext } from './context.ts'
+import { participantsOf } from './shard-fragments.ts'
 
 interface Lookup {
   /** As the request has it. */
