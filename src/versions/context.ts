@@ -84,22 +84,15 @@ export function absentContext(keyspace: KeyspaceId, key: Key, ofVersion: Uint8Ar
   return encodeContext(keyspace, key, { ...context, isAbsent: true })
 }
 
-/** Marks a valid context as absent, for a client that does not know the keyspace's id. */
-export function markedAbsent(context: Uint8Array): Uint8Array {
-  return withFlag(context, FLAG_ABSENT)
-}
-
-/** Marks a valid context for a holder that does not know its version's value. */
+/**
+ * Marks a valid context for a holder that does not know its version's value. A CRC is linear, so
+ * its change does not depend on the bytes that precede the context.
+ */
 export function markedUnseen(context: Uint8Array): Uint8Array {
-  return withFlag(context, FLAG_UNSEEN)
-}
-
-/** A CRC is linear, so its change does not depend on the bytes that precede the context. */
-function withFlag(context: Uint8Array, flag: number): Uint8Array {
   const end = context.length - CHECKSUM_BYTES
   if (end < 1) return context
   const marked = Buffer.from(context)
-  marked[0]! |= flag
+  marked[0]! |= FLAG_UNSEEN
   const change = sumBytes(CHECKSUM_START, context, end) ^ sumBytes(CHECKSUM_START, marked, end)
   marked.writeInt32BE(marked.readInt32BE(end) ^ change, end)
   return marked

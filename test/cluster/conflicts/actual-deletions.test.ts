@@ -5,7 +5,7 @@ import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
 import { OFFLINE_FIELDS } from '../../../src/client/api/options/document-options.ts'
 import { describeConflict } from '../../../src/client/wire/conflicts.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
-import { markedAbsent } from '../../../src/versions/context.ts'
+import { absentContext } from '../../../src/versions/context.ts'
 import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -93,7 +93,10 @@ for (const version of [12, 13, 14]) {
       await run(home.put(key, ['bread'], LONG))
       await cluster.time.pass(ttlMs)
       const ownDots = [phone.core.dispatcher.clusterClock.now()]
-      const put = phone.put(key, ['bread', 'milk'], { context: markedAbsent(context!), ownDots })
+      const put = phone.put(key, ['bread', 'milk'], {
+        context: absentContext(1, key, context!),
+        ownDots,
+      })
       assert.equal(await outcomeOf(put), since14('INCOMPATIBLE', 'MERGED'))
     })
 
