@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { Repository } from '../../src/backup/repository/repository.ts'
 import { compareWithCluster } from '../../src/backup/restore/compare.ts'
 import { ByteWriter } from '../../src/base/bytes.ts'
-import { keyOfText, NEVER, timestamp } from '../../src/base/ids.ts'
+import { keyOfText, NEVER, timestamp, TOKEN_END } from '../../src/base/ids.ts'
 import { blindVersion } from '../../src/versions/new-version.ts'
-import { writeRow } from '../../src/versions/row-block.ts'
+import { ROW_FORMAT, writeRow } from '../../src/versions/row-block.ts'
 import { commit, receiptsOf } from '../cluster/conflicts/offline-writes.ts'
 import { releaseAt } from '../cluster/rig/releases.ts'
 import { BackupRig } from './backup-rig.ts'
@@ -94,6 +94,19 @@ describe('a backup with receipts', () => {
       keyspaces.map(({ name, matches, cluster }) => [name, matches, cluster.rows]),
       [keyspace, `${keyspace} (receipts)`].map((name) => [name, true, KEYS.length]),
     )
+  })
+
+  it('is refused to a kvctl that would leave them out, but only if there are any', async () => {
+    const { keyspaces } = await rig.wait(rig.kvctl().client.metadata({ at: snapshotAt }))
+    const exported = (name: string, after: number, at: number) => {
+      const { id } = keyspaces.find((each) => each.name === name)!
+      const request = { format: ROW_FORMAT, keyspace: id, end: TOKEN_END, after, at }
+      return rig.admin('ExportRows', request)
+    }
+    await exported('default', 0, commits[1]!)
+    await exported(keyspace, commits[0]!, snapshotAt)
+    for (const after of [0, snapshotAt])
+      await assert.rejects(exported(keyspace, after, commits[1]!), /would lack the receipts/)
   })
 
   it('is not imported with a row that is no receipt', async () => {

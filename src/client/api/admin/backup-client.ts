@@ -220,7 +220,8 @@ export class BackupClient {
 }
 
 function exportRequest({ range, cursor, ...query }: ExportQuery): object {
-  return { ...query, ...range, format: ROW_FORMAT, cursor: Buffer.from(cursor ?? '', 'base64url') }
+  const known = { format: ROW_FORMAT, knowsReceipts: true }
+  return { ...query, ...range, ...known, cursor: Buffer.from(cursor ?? '', 'base64url') }
 }
 
 function cursorText(cursor: Uint8Array): string | undefined {

@@ -1,7 +1,8 @@
 /** Serves `ExportRows`: reads pages from consecutive shards until the response is full. */
 import { invalid, RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
 import { keyspaceId, timestamp, TOKEN_END, type Key } from '../../../base/ids.ts'
-import { ownerOf } from '../../../model/receipts.ts'
+import { companionOf, isCompanion, ownerOf } from '../../../model/receipts.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
@@ -18,6 +19,9 @@ const PAGE_MS = 4
 /** The least share of the export rate, so that a continuous backup keeps up with heavy writes. */
 const SHARE_MIN = 1 / 2
 
+const MISSED_RECEIPTS =
+  'the backup would lack the receipts of offline edits: take it with release 0.16.0 or later'
+
 /** @throws RingKvError INVALID_ARGUMENT, KEYSPACE_UNKNOWN, SNAPSHOT_TOO_OLD and routing errors */
 export async function exportRows(
   view: ClusterView,
@@ -31,6 +35,15 @@ export async function exportRows(
   const [at, after] = [timestamp(request.at), timestamp(request.after)]
   const query = `${keyspace} ${start} ${end} ${after} ${at}`
   const read = { kind: 'export', keyspace, at, after, liveAt: at, end } as const
+  const mayMissReceipts = !request.knowsReceipts && !isCompanion(keyspace) && cursor.length === 0
+  if (mayMissReceipts && hasFeature(view, 'offlineReceipts')) {
+    const receipts = { ...read, keyspace: companionOf(keyspace), maxBytes: 1 }
+    for (let from = startOf(start); from.token < end;) {
+      const { block, next } = await calls.read({ ...receipts, from })
+      if (block.length > 0) throw invalid(MISSED_RECEIPTS)
+      from = next
+    }
+  }
   const wanted = request.maxBytes || PAGE_BYTES
   const blocks: Uint8Array[] = []
   const tally = new RowTally()
