@@ -82,6 +82,19 @@ describe('an offline put that is redone', () => {
     ],
     ['a list', ['a', 'b', 'c'], ['t', 'b', 'c', 'u'], ['m', 'b', 'c'], ['m', 'b', 'c', 'u']],
     ['lines', 'a\nb\nc\nd', 't\nb\nc\nu', 'm\nb\nc\nd', 'm\nb\nc\nu', { onConflict: 'text' }],
+    ['the end of a list', ['a', 'b'], ['a', 't', 'u'], ['a', 'm'], ['a', 'm', 'u']],
+    ['neighbors in a list', ['a', 'b', 'c'], ['t', 'u', 'c'], ['m', 'b', 'c'], ['m', 'u', 'c']],
+    ['a queue', ['a', 'b'], ['t', 'u'], ['b'], ['t', 'u']],
+    ['equal elements', ['a', 'a', 'b'], ['a', 'b', 't'], ['a', 'b'], ['a', 'b', 't']],
+    [
+      'a moved element',
+      ['a', 'b', 'c'],
+      ['b', 'c', 'a', 't'],
+      ['b', 'a', 'c'],
+      ['b', 'a', 'c', 't'],
+    ],
+    ['adjacent lines', 'a\nb\nc', 'a\nt\nc', 'm\nb\nc', 'm\nt\nc', { onConflict: 'text' }],
+    ['a removed line', 'a\nb\nc', 'a\nt\nu\nv', 'a\nc', 'a\nu\nv', { onConflict: 'text' }],
     ['a string', 'a\nb\nc\nd', 't\nb\nc\nu', 'm\nb\nc\nd', 'm\nb\nc\nd'],
     ['an integer', 10n, 11n, 12n, 12n],
     ['another type', 'text', ['list'], 'mine', 'mine'],
@@ -94,6 +107,54 @@ describe('an offline put that is redone', () => {
       assert.deepEqual(await stored(), result)
     })
   }
+
+  it('keeps the elements that either side has added to a list, and doubles none', async () => {
+    let conflicts = 0
+    for (let round = 0; round < 60; round++) {
+      const base = Array.from('abcde'.slice(0, random.integer(1, 5)))
+      const session = await fetched(base)
+      // Each side removes or reorders some elements, and adds its own at the end.
+      const changed = (own: string): string[] => {
+        const kept = base.filter(() => random.float() < 0.7)
+        return [...(random.float() < 0.3 ? kept.toReversed() : kept), own]
+      }
+      const [mine, theirs] = [changed('m').slice(0, round % 2 ? -1 : undefined), changed('t')]
+      session.put(key, mine)
+      await run(office.put(key, theirs))
+      await run(session.commit(van)).catch(() => (conflicts++, redoAfterConflict(session)))
+      const result = (await stored()) as string[]
+      const text = JSON.stringify({ base, theirs, mine, result })
+      const count = (list: string[], element: string) => list.filter((it) => it === element).length
+      // If both have replaced one element, mine wins it.
+      assert.equal(count(result, mine.includes('m') ? 'm' : 't'), 1, text)
+      for (const old of 'abcde') {
+        const [my, their] = [count(mine, old), count(theirs, old)]
+        assert.ok(Math.min(my, their) <= count(result, old) && count(result, old) <= my, text)
+      }
+    }
+    assert.ok(conflicts > 10, `${conflicts} conflicts`)
+  })
+
+  it('adds up the increments between puts whose values the log has dropped', async () => {
+    const session = await fetched({ n: 0, title: 'x' })
+    for (let round = 0; round < 4; round++) {
+      session.put(key, { ...session.getJson<object>(key), title: 'm', body: noise(50_000) })
+      session.patch(key, [increment('/n')])
+    }
+    await run(office.put(key, { n: 100, title: 't' }))
+    await redoAfterConflict(session)
+    const { n, title } = (await stored()) as { n: number; title: string }
+    assert.deepEqual([n, title], [104, 'm'])
+  })
+
+  it('is dropped if its TTL has passed, also if the stored value equals its base', async () => {
+    const session = await fetched('base')
+    session.put(key, 'mine', { ttlMs: 100 })
+    await run(office.delete(key).then(() => office.put(key, 'base')))
+    await cluster.time.pass(200)
+    await redoAfterConflict(session)
+    assert.equal(await stored(), 'base')
+  })
 
   it('replaces the stored value after a delete, whatever the edits before it were', async () => {
     const session = await fetched(['a'])
@@ -215,6 +276,37 @@ describe('an offline patch', () => {
     await run(office.mergePatch(key, { note: 'x' }))
     await run(session.commit(van))
     assert.deepEqual(await stored(), { state: 'taken', n: 1, note: 'x' })
+  })
+})
+
+describe('an offline edit during a call', () => {
+  useCluster()
+
+  it('stays pending if takeTheirs discards the edits before it', async () => {
+    const session = await fetched(10n)
+    session.increment(key, 1)
+    await run(office.increment(key, 100))
+    const taking = session.takeTheirs(van, [key])
+    session.increment(key, 1000)
+    await run(taking)
+    await run(restarted(session).commit(van))
+    assert.equal(await stored(), 1110n)
+  })
+
+  it('does not lose to the edit before it, which a fast clock has dated', async () => {
+    let ahead = 0
+    await fetched({ state: 'new' })
+    const session = van.offlineSession({ wallMicros: () => wallMicros() + ahead })
+    const options = { merge: { '/state': 'lww' } } as const
+    await run(session.fetch(van, [key]))
+    await run(office.mergePatch(key, { note: 'x' }))
+    ahead = 60e6
+    session.mergePatch(key, { state: 'started' }, options)
+    const committing = session.commit(van)
+    session.mergePatch(key, { state: 'done' }, options)
+    await run(committing)
+    await run(session.commit(van))
+    assert.deepEqual(await stored(), { state: 'done', note: 'x' })
   })
 })
 

@@ -59,6 +59,8 @@ export interface StoredEdits {
 export class OfflineCommit {
   private readonly call: Call
   private readonly defaults: MergeOptions
+  /** The cluster time at the start of the commit. */
+  private readonly startedAt: number
   private readonly onStored: (id: string, receipts: Receipts) => void
   /** The keys whose edits are not known to be stored, and the others, by `idOf`. */
   private readonly open: Map<string, KeyState>
@@ -77,6 +79,7 @@ export class OfflineCommit {
     onStored: OfflineCommit['onStored'],
   ) {
     this.call = call
+    this.startedAt = call.core.dispatcher.clusterClock.now()
     this.open = new Map(states.map((state) => [idOf(state), state]))
     this.defaults = defaults
     this.onStored = onStored
@@ -85,8 +88,7 @@ export class OfflineCommit {
   /** Returns how each key was stored, by `idOf`. */
   async run(): Promise<ReadonlyMap<string, StoredEdits>> {
     const { core, deadlineMs, signal } = this.call
-    const age = core.dispatcher.clusterClock.now()
-    const context = { core, age, deadlineMs, signal, returnsTimestamp: false }
+    const context = { core, age: this.startedAt, deadlineMs, signal, returnsTimestamp: false }
     let lost: RingKvError | undefined
     let doubtsAll = false
     for (let attempt = 1; ; attempt++) {
@@ -127,7 +129,13 @@ export class OfflineCommit {
     const orders = await findOrders(this.call, ruled)
     const rules = new Map(ruled.map((each) => [idOf(each.state), each.rules]))
     const then = states.map((state) =>
-      writeOf(state, this.defaults, rules.get(idOf(state)), orders.get(idOf(state))),
+      writeOf(
+        state,
+        this.startedAt,
+        this.defaults,
+        rules.get(idOf(state)),
+        orders.get(idOf(state)),
+      ),
     )
     // A request of the older SDK can still arrive, and would leave no receipt.
     const older = states.filter(hasOlderEdits)
@@ -217,6 +225,7 @@ function outdatedKeys(error: unknown, orders: ReadonlyMap<string, FoundOrder>): 
 
 function writeOf(
   state: KeyState,
+  startedAt: number,
   defaults: MergeOptions,
   documentRules: MergeRules | undefined,
   order: FoundOrder | undefined,
@@ -225,7 +234,8 @@ function writeOf(
   const { value, expiry } = local
   const start = startOf(base, log)
   const tests = testsOf(state)
-  const date = log.at(-1)!.date
+  // The store would lower a future date to its own time, which is after the session's next edit.
+  const date = Math.min(log.at(-1)!.date, startedAt)
   const offline = {
     edits: rangesOf(state),
     date,

@@ -140,7 +140,7 @@ export function unedited({ keyspace, key }: KeyName, base: Base): KeyState {
 
 /** Moves the edits that the receipts cover into the base. */
 export function settled(state: KeyState, receipts: Receipts): KeyState {
-  const { key, base, log } = state
+  const { base, log } = state
   const covering = log.map(({ writer, sequence }) => {
     const receipt = receipts.get(writer)
     return receipt !== undefined && receipt.sequence >= sequence ? receipt : undefined
@@ -151,9 +151,16 @@ export function settled(state: KeyState, receipts: Receipts): KeyState {
   const stored = log.slice(0, count)
   const ownAt = covering.reduce((last, receipt) => Math.max(last, receipt?.timestamp ?? 0), 0)
   const hasCreated = !hasValue(base) || startOf(base, stored) !== 'same'
-  const { value, expiry, digest } = count === log.length ? state.local : replay(key, base, stored)
   const createdBy = hasCreated ? ownAt : base.createdBy
-  const next = { ...base, value, expiry, digest, ownAt, createdBy }
+  return withoutFirst({ ...state, base: { ...base, ownAt, createdBy } }, count)
+}
+
+/** Drops the first `count` edits. The others were made on their result, which becomes the base. */
+export function withoutFirst(state: KeyState, count: number): KeyState {
+  const { key, base, log } = state
+  const first = log.slice(0, count)
+  const { value, expiry, digest } = count === log.length ? state.local : replay(key, base, first)
+  const next = { ...base, value, expiry, digest }
   if (count === log.length) return unedited(state, next)
   const inDoubt = Math.max(0, state.inDoubt - count)
   return { ...state, base: next, log: log.slice(count), inDoubt }

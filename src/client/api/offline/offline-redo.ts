@@ -16,9 +16,9 @@ import { NEWEST_RULES } from '../../../versions/evaluation-rules.ts'
 import { hasPassed } from '../../../versions/expiry.ts'
 import { parseRules, type PathRule } from '../../../versions/json/rules.ts'
 import { mergeValues } from '../../../versions/merge.ts'
-import { diffSequences, Interner, WORK_STEPS_MAX } from '../../../versions/sequence-diff.ts'
-import type { Scalar, Value } from '../../../versions/value.ts'
+import type { Value } from '../../../versions/value.ts'
 import { edited } from '../transactions/overlay.ts'
+import { withMyElements } from './offline-elements.ts'
 import {
   after,
   appended,
@@ -50,13 +50,15 @@ export function redone(
   const { key, base } = state
   if (state.log.length === 0) return unedited(state, head)
   const log = state.log.map((edit) => ({ ...edit, since: now }))
-  const isUnchanged = !base.digest && isSameValue(base.value, head.value)
+  const dropped = expiredCount(log, now)
+  // A put that has expired ends only the version that it has seen, and not an equal one.
+  const mayStay = dropped < log.length || head.timestamp === Math.max(base.timestamp, base.ownAt)
+  const isUnchanged = mayStay && !base.digest && isSameValue(base.value, head.value)
   if (isUnchanged && base.expiry === head.expiry && startOf(base, log) !== 'expired')
     return { ...state, base: head, log }
   const steps = testsOf(state)
   if (steps.length > 0) edited(keyText(key), head.value, { op: 'patch', steps })
 
-  const dropped = expiredCount(log, now)
   if (dropped === log.length) return unedited(state, head)
   const lastOverwrite = log.findLastIndex(isOverwrite)
   const paths = given.rules.flatMap((rules) => parseRules(Object.entries(rules)))
@@ -129,53 +131,15 @@ function mergedPut(
   const isPartlyStored = base.digest !== undefined && before.digest !== undefined
   if (isPartlyStored && (mine.type !== 'json' || digestText(theirs) === base.digest)) return mine
   if (isSameValue(before.value, theirs)) return mine
-  const merge = (other: Value): Value | undefined => {
-    const result = mergeValues(before.value, other, mine, {
-      text,
-      paths: isPartlyStored ? [] : paths,
-      mineIsHigher: true,
-      mineWinsFields: true,
-      mergesCreations: base.context.length > 0 || mine.type === 'json',
-      evaluation: NEWEST_RULES,
-      valueByteLimit: Infinity,
-    })
-    return result.kind === 'merged' ? result.value : undefined
-  }
-  const merged = merge(theirs)
-  if (merged !== undefined) return merged
-  const rest = withoutClashes(before.value, theirs, mine, text)
-  return (rest && merge(rest)) ?? mine
-}
-
-/** For lists and texts: `theirs` without its changes of the elements that `mine` has changed. */
-function withoutClashes(
-  base: Value | undefined,
-  theirs: Value,
-  mine: Value,
-  text: boolean,
-): Value | undefined {
-  const isLines = text && mine.type === 'string'
-  if (base?.type !== mine.type || theirs.type !== mine.type) return undefined
-  if (!isLines && mine.type !== 'list') return undefined
-  const interner = new Interner()
-  const [was, their, my] = [elementsOf(base), elementsOf(theirs), elementsOf(mine)]
-  const numbers = (side: readonly Scalar[]): number[] => side.map((each) => interner.scalar(each))
-  const budget = { steps: WORK_STEPS_MAX }
-  const theirHunks = diffSequences(numbers(was), numbers(their), budget)
-  const myHunks = diffSequences(numbers(was), numbers(my), budget)
-  if (theirHunks === undefined || myHunks === undefined) return undefined
-  // Changes of adjacent lines clash too.
-  const margin = isLines ? 1 : 0
-  let kept = their
-  for (const { start, end, from, to } of theirHunks.toReversed()) {
-    if (myHunks.some((hunk) => hunk.start < end + margin && start < hunk.end + margin))
-      kept = [...kept.slice(0, from), ...was.slice(start, end), ...kept.slice(to)]
-  }
-  if (!isLines) return { type: 'list', value: kept }
-  return { type: 'string', value: kept.map(({ value }) => value as string).join('\n') }
-}
-
-function elementsOf(value: Value): readonly Scalar[] {
-  if (value.type === 'list') return value.value
-  return (value.value as string).split('\n').map((line) => ({ type: 'string', value: line }))
+  const result = mergeValues(before.value, theirs, mine, {
+    text,
+    paths: isPartlyStored ? [] : paths,
+    mineIsHigher: true,
+    mineWinsFields: true,
+    mergesCreations: base.context.length > 0 || mine.type === 'json',
+    evaluation: NEWEST_RULES,
+    valueByteLimit: Infinity,
+  })
+  if (result.kind === 'merged') return result.value!
+  return withMyElements(before.value, theirs, mine, text) ?? mine
 }

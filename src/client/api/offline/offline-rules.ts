@@ -6,6 +6,7 @@ import { decodePolicy, type MergeRules } from '../options/options.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
 import { read, type Call } from './offline-fetch.ts'
 import { idOf, type KeyState } from './offline-log.ts'
+import { withCounters } from './offline-patches.ts'
 
 /** The stored rules of each key; none outside a collection. */
 export function readStoredRules(call: Call, keys: readonly KeyName[]): Promise<MergeRules[]> {
@@ -45,7 +46,9 @@ export async function readRedoRules(
     const given = options.onConflict ?? tried?.onConflict
     const policy =
       given ?? (local.value?.type === 'string' ? await readPolicy(call, state) : 'auto')
-    const rules = [options.merge ?? tried?.merge ?? {}, stored[at]!]
+    // A put may stand for patches before it, if the log has dropped their values.
+    const own = withCounters(state, options.merge ?? tried?.merge ?? {}, stored[at]!)
+    const rules = [own, stored[at]!]
     return [idOf(state), { text: policy === 'text', rules }] as const
   })
   return new Map(await Promise.all(found))

@@ -56,8 +56,10 @@ import {
   unedited,
   valueAt,
   withoutEarlyExpiries,
+  withoutFirst,
   type Base,
   type KeyState,
+  type LoggedEdit,
   type Operation,
   type Receipts,
 } from './offline-log.ts'
@@ -259,11 +261,14 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
 
   /**
    * Discards the pending edits of these keys, and continues from their stored versions. If a key's
-   * keyspace has been dropped, the session forgets the key.
+   * keyspace has been dropped, the session forgets the key. An edit that is made during the call
+   * stays pending, and is merged by the next commit.
    */
   async takeTheirs(kv: Client, keys: OfflineKeys, options: FetchOptions = {}): Promise<void> {
     FETCH_KEYS.require(options)
     const names = this.namesFor(kv, keys, options)
+    const last = this.sequence
+    const isLater = (edit: LoggedEdit) => edit.writer === this.writer && edit.sequence > last
     await this.turns.run(kv.core, options, async (left) => {
       const call = this.callOf(kv, left)
       const heads = new Map<string, Base>()
@@ -278,7 +283,10 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
       }
       for (const name of names) {
         const head = heads.get(idOf(name))
+        const state = this.keys.get(idOf(name))
+        const count = state?.log.findIndex(isLater) ?? -1
         if (head === undefined) this.keys.delete(idOf(name))
+        else if (count >= 0) this.keys.set(idOf(name), withoutFirst(state!, count))
         else this.keys.set(idOf(name), unedited(name, head))
       }
     })
