@@ -52,8 +52,8 @@ export class Cgroup {
   }
 
   /** @param share a fraction of one core, in each period */
-  static limitCpu(pid: number, share: number, periodMs = CPU_PERIOD_MS): Cgroup {
-    const period = periodMs * 1000
+  static limitCpu(pid: number, share: number): Cgroup {
+    const period = CPU_PERIOD_MS * 1000
     const quota = Math.round(share * period)
     const files: Record<string, string> = IS_FIRST_VERSION
       ? { 'cpu.cfs_period_us': `${period}`, 'cpu.cfs_quota_us': `${quota}` }

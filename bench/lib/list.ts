@@ -47,10 +47,7 @@ export const FOLDERS = {
       peers: [2, 'sockets and memory of a node for each of 999 idle peers, on the real transport'],
       placement: [1, 'cost and quality of planning for 1,000 nodes and 100,000 shards'],
       scale: [20, 'packets and outages of 1,000 real nodes that fail, return and grow, simulated'],
-      'scale-model': [
-        30,
-        'puts and transfers on 3 to 193 nodes: by CPU time, throttled, and simulated',
-      ],
+      'scale-model': [30, 'puts and transfers on 3 to 193 nodes: by CPU time, and simulated'],
     },
   },
   overload: {

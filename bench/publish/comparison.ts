@@ -108,7 +108,7 @@ export async function publishSizes(settings: Settings, pages: Pages): Promise<vo
       const results = resultsOf(titled, found)
       const about = conditions(...facts, roundsText(results, settings))
       await pages.write('sizes', about, comparisonTable(results), costTable(results))
-      await pages.writeHeadline('sizes', results.map(headlineRow))
+      await pages.writeHeadline(results.map(headlineRow))
     },
   })
 }
@@ -138,7 +138,7 @@ async function write(
     costTable(results),
     pages.plot('latency', chart),
   )
-  await pages.writeHeadline('comparison', results.map(headlineRow))
+  await pages.writeHeadline(results.map(headlineRow))
 }
 
 function both({ own, etcd }: Row, figure: (blocks: readonly Block[]) => number): string {

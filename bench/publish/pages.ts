@@ -19,7 +19,7 @@ const PAGE_OF_BLOCK = {
   rebalance: 'docs/performance.md',
   scale: 'docs/performance.md',
   'scale-model': 'docs/performance.md',
-  'scale-simulated': 'docs/performance.md',
+  'scale-simulated': 'docs/internals/benchmarks.md',
   soak: 'docs/performance.md',
 }
 type Block = keyof typeof PAGE_OF_BLOCK
@@ -29,17 +29,16 @@ const HEADLINE_TITLES = [
   "RingKV's rate / etcd's",
   'p99 ms, RingKV / etcd',
 ]
-/** Starts the titles of the rows that the transfers contribute to the README's table. */
-export const TRANSFER_ROW = 'Transfer: '
-
-/** The parts that contribute rows to the README's table, in their order there. */
-const HEADLINE_PARTS = ['comparison', 'sizes', 'transfers'] as const
-type HeadlinePart = (typeof HEADLINE_PARTS)[number]
-
-function partOfRow(title: string): HeadlinePart {
-  if (title.startsWith(TRANSFER_ROW)) return 'transfers'
-  return / of \d+ [kM]B/.test(title) ? 'sizes' : 'comparison'
-}
+/** The rows of the README's table, in its order. They must show the losses as well as the gains. */
+const HEADLINE_ROWS = [
+  'Get, 256 in flight',
+  'Put, 16 in flight',
+  'Read-modify-write of one key, 64 callers',
+  'Put, 256 clients',
+  'Put of 1 MB, 8 in flight',
+  'Transfer: the default, one shard',
+  'Transfer: 12 shards, any two keys',
+]
 
 export class Pages {
   private readonly project: string
@@ -67,13 +66,12 @@ export class Pages {
     )
   }
 
-  /** Replaces one part's rows in the README's table, and keeps those of the others. */
-  async writeHeadline(part: HeadlinePart, rows: readonly string[][]): Promise<void> {
+  /** Updates those of the rows that the README's table has, and keeps its other rows. */
+  async writeHeadline(rows: readonly string[][]): Promise<void> {
     const lines = this.cut('headline').content.trim().split('\n').slice(2)
     const present = lines.map((line) => line.split(/ *\| */).slice(1, -1))
-    const all = HEADLINE_PARTS.flatMap((each) =>
-      each === part ? rows : present.filter(([title]) => partOfRow(title!) === each),
-    )
+    const byTitle = new Map([...present, ...rows].map((row) => [row[0], row]))
+    const all = HEADLINE_ROWS.map((title) => byTitle.get(title)!)
     await this.write('headline', table(HEADLINE_TITLES, all))
   }
 

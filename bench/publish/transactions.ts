@@ -4,7 +4,7 @@ import { checkTargets } from '../lib/targets.ts'
 import { measureRoundTrips, ROUND_TRIP_DEFAULTS } from '../comparison/round-trips/measure.ts'
 import { measureTransfers, transfersTable } from '../comparison/transfers/measure.ts'
 import { headlineRow } from './comparison.ts'
-import { TRANSFER_ROW, type Pages } from './pages.ts'
+import type { Pages } from './pages.ts'
 import { conditions, type Settings } from './settings.ts'
 
 export async function publishTransfers(settings: Settings, pages: Pages): Promise<void> {
@@ -12,10 +12,10 @@ export async function publishTransfers(settings: Settings, pages: Pages): Promis
   const etcd = `etcd ${installedEtcd()!}`
   const rounds = `${settings.rounds} × ${settings.roundSeconds} s`
   await pages.write('transfers', conditions(etcd, 'one client', rounds), transfersTable(layouts))
-  const rows = layouts
-    .slice(0, 2)
-    .map((layout) => headlineRow({ ...layout, title: TRANSFER_ROW + layout.name.toLowerCase() }))
-  await pages.writeHeadline('transfers', rows)
+  const rows = layouts.map((layout) =>
+    headlineRow({ ...layout, title: `Transfer: ${layout.name.toLowerCase()}` }),
+  )
+  await pages.writeHeadline(rows)
 }
 
 export async function publishRoundTrips(

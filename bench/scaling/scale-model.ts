@@ -4,22 +4,17 @@
  *
  * - `cpu`: real nodes share the machine. With a machine each, the busiest event loop would be the
  *   limit, so the model's capacity is the inverse of its CPU time for one operation.
- * - `throttled`: the same nodes then get a tenth of a core each, and their rate of random transfers
- *   is measured, with the factors by which it differs from that model. Sizes that do not fit the
- *   machine are left out. With the default shards, it is measured again with fewer callers, and
- *   with half the share. It requires root and the `cpu` controller of cgroups v1 or v2.
  * - `simulated`: the steps and packets of the busiest node on simulated time, where each node has a
  *   core and no timer is stretched. These counts repeat exactly.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { nodeShare } from '../lib/cgroup.ts'
 import { parseFlags, refuse } from '../lib/flags.ts'
 import { shown } from '../lib/report.ts'
 import { checkTargets, failed, type Target } from '../lib/targets.ts'
 import { Pages } from '../publish/pages.ts'
 import { conditions, shardsText } from '../publish/settings.ts'
-import { measureProcesses, SHARE, VARIANTS, type Measured } from './scale-model/processes.ts'
+import { measureProcesses, type Measured } from './scale-model/processes.ts'
 import {
   chartOf,
   costsOf,
@@ -27,41 +22,31 @@ import {
   modelTable,
   samplesTable,
   simulatedTable,
-  throttledTable,
-  variantsTable,
   type Cost,
 } from './scale-model/report.ts'
 import type { Counts } from './scale-model/simulation.ts'
 import { COUNTING_FLAGS } from './scale-model/step-counter.ts'
 import { BASE, WORKLOADS, type Layout, type Result } from './scale-model/workloads.ts'
 
-// Each node's cgroup is removed at exit.
+// Each simulation adds a handler that ends it at exit.
 process.setMaxListeners(0)
 
-const PARTS = ['cpu', 'throttled', 'simulated']
+const PARTS = ['cpu', 'simulated']
 const { parts, publish, ...flags } = parseFlags('scale-model', {
-  parts: [PARTS, 'the methods; throttled includes cpu'],
+  parts: [PARTS, 'the methods'],
   nodes: [[3, 6, 12, 24], 'sizes with a shard for each node'],
   defaultNodes: [[4, 6, 12], 'sizes with the default shards, besides three nodes'],
   larger: [[49, 193], 'further simulated sizes with a shard for each node'],
   callers: [64, 'operations in flight for each node'],
   warmUp: [12, 'CPU seconds that the average node works before the samples'],
-  seconds: [10, 'duration of each sample; a throttled one takes twice as long'],
-  periodMs: [20, 'the period in which a throttled node gets its share'],
-  publish: [false, 'write the results into docs/performance.md'],
+  seconds: [10, 'duration of each sample'],
+  publish: [false, 'write the results into the manual'],
 })
 if (parts.some((part) => !PARTS.includes(part))) refuse(`--parts must be of: ${PARTS.join(', ')}`)
 const sizes = [...flags.nodes, ...flags.defaultNodes, ...flags.larger]
 if (!sizes.every((size) => Number.isInteger(size) && size >= BASE.nodes))
   refuse(`a cluster must have a whole number of nodes, and at least ${BASE.nodes}`)
 if (!Number.isInteger(flags.callers)) refuse('--callers must be a whole number')
-// The kernel's least quota is a millisecond in each period.
-const leastPeriodMs = 1 / Math.min(...VARIANTS.map(({ share }) => share))
-if (flags.periodMs < leastPeriodMs) refuse(`--period-ms must be at least ${leastPeriodMs}`)
-if (publish && parts.includes('cpu') && !parts.includes('throttled'))
-  refuse('cpu can be published only with throttled, which shares its section')
-if (parts.includes('throttled') && nodeShare(BASE.nodes) < SHARE)
-  refuse('too few cores to throttle')
 
 const pages = publish ? new Pages('.', '.') : undefined
 const load = `one client with ${flags.callers} callers for each node`
@@ -101,12 +86,8 @@ function transferAimsOf(method: string, costs: readonly Cost[]): Target[] {
 
 async function runProcesses(): Promise<void> {
   const results: Measured[] = []
-  const mayThrottle = parts.includes('throttled')
   for (const layout of layoutsOf(flags.nodes)) {
-    const isThrottled = mayThrottle && nodeShare(layout.nodes) >= SHARE
-    const variants = layout.shards === 'default' ? VARIANTS : []
-    const throttles = isThrottled ? [{ share: SHARE, callers: flags.callers }, ...variants] : []
-    const measuring = measureProcesses(layout, flags, throttles)
+    const measuring = measureProcesses(layout, flags)
     const result = await (results.length === 0 ? measuring : measuring.catch(failed))
     if (result === undefined) continue
     results.push(result)
@@ -118,14 +99,11 @@ async function runProcesses(): Promise<void> {
   const about = conditions(
     load,
     `${flags.warmUp} CPU seconds of warm-up for each node`,
-    `${flags.seconds} s, or ${2 * flags.seconds} s throttled in periods of ${flags.periodMs} ms`,
+    `${flags.seconds} s`,
   )
-  const tables = [modelTable, ...(mayThrottle ? [throttledTable, variantsTable] : [])].map(
-    (tableOf) => tableOf(results),
-  )
-  if (pages === undefined) console.log([about, ...tables].join('\n\n'))
-  else
-    await pages.write('scale-model', about, ...tables, pages.plot('scale-model', chartOf(results)))
+  const table = modelTable(results)
+  if (pages === undefined) console.log([about, table].join('\n\n'))
+  else await pages.write('scale-model', about, table, pages.plot('scale-model', chartOf(results)))
 }
 
 async function simulate(layout: Layout): Promise<Result<Counts>> {
@@ -166,6 +144,6 @@ async function runSimulations(): Promise<void> {
   else await pages.write('scale-simulated', ...paragraphs)
 }
 
-if (parts.includes('cpu') || parts.includes('throttled')) await runProcesses()
+if (parts.includes('cpu')) await runProcesses()
 if (parts.includes('simulated')) await runSimulations()
 checkTargets({ requirements, aims })

@@ -30,21 +30,28 @@ describe('the publish benchmark', () => {
     assert.equal(read(PROJECT), before)
   })
 
-  it("keeps the other parts' rows in the README's table", async () => {
+  it("updates the measured rows of the README's table, keeps the others, and adds none", async () => {
+    const rowsIn = (root: string): string[] => {
+      const page = readFileSync(join(root, 'README.md'), 'utf8')
+      const [block] = /headline start[^]*headline end/.exec(page)!
+      return block.replaceAll(/[ |]+/g, ' ').split('\n').slice(4, -2)
+    }
     const pages = new Pages(PROJECT, directory)
     const log = sinon.stub(console, 'log')
     try {
-      await pages.writeHeadline('transfers', [['Transfer: new', '1', '2']])
-      await pages.writeHeadline('sizes', [['Get of 1 MB', '9', '9']])
-      await pages.writeHeadline('comparison', [['Put', '5', '6']])
+      await pages.writeHeadline([['Put, 16 in flight', '1', '2']])
+      await pages.writeHeadline([
+        ['Put, 3 in flight', '9', '9'],
+        ['Get, 256 in flight', '5', '6'],
+      ])
     } finally {
       log.restore()
     }
-    const page = readFileSync(join(directory, 'README.md'), 'utf8').replaceAll(/[ |]+/g, ' ')
-    assert.match(
-      page,
-      /-: \n Put 5 6 \n Get of 1 MB 9 9 \n Transfer: new 1 2 \n\n<!-- headline end/,
-    )
+    assert.deepEqual(rowsIn(directory), [
+      ' Get, 256 in flight 5 6 ',
+      ' Put, 16 in flight 1 2 ',
+      ...rowsIn(PROJECT).slice(2),
+    ])
   })
 
   it('refuses a page without its markers before it measures', () => {

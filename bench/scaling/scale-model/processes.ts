@@ -1,13 +1,10 @@
-/**
- * Measures a cluster of real processes, first without a limit and then throttled. Both methods get
- * the same warm nodes, shards, leaders and callers, so that only the method differs.
- */
+/** Measures the CPU time that a cluster of real processes needs for each workload. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { RingKvClient } from '../../../src/client/index.ts'
 import { eventually } from '../../../test/e2e/harness/eventually.ts'
 import type { Cluster } from '../../../test/e2e/harness/real-cluster.ts'
-import { Cgroup, slowerTimers } from '../../lib/cgroup.ts'
+import { slowerTimers } from '../../lib/cgroup.ts'
 import { electionsOf, kvctl, pidsOf, startCluster, totalOf } from '../../lib/cluster.ts'
 import { startLoad } from '../../lib/load.ts'
 import { cpuSeconds, eventLoopSeconds } from '../../lib/process-usage.ts'
@@ -23,29 +20,13 @@ import {
   type Workload,
 } from './workloads.ts'
 
-/** The cores of a throttled node. */
-export const SHARE = 0.1
-/** These show how far a throttled rate depends on the callers, and on the speed of a core. */
-export const VARIANTS: readonly Throttle[] = [
-  { share: SHARE, callers: 24 },
-  { share: SHARE / 2, callers: 24 },
-]
-/** Nodes that share the machine are as slow as throttled ones, so all have the slower timers. */
-const NODE_FLAGS = [...slowerTimers(SHARE), '--slow-request', '0ms']
+/** The nodes share the machine, so they get the timers of a node with a tenth of a core. */
+const NODE_FLAGS = [...slowerTimers(0.1), '--slow-request', '0ms']
 const FILL = { inFlight: 16, rows: 500 }
 /** A sample begins once each caller has started this many operations, on average. */
 const UNCOUNTED_PER_CALLER = 3
-/** Longer than a leader is saturated before clients send its requests through its followers. */
-const THROTTLED_UNCOUNTED_SECONDS = 8
 const SPREAD_WITHIN_MS = 45_000
 const WITHIN_MS = 900_000
-
-export interface Throttle {
-  /** The cores of each node. */
-  readonly share: number
-  /** For each node. */
-  readonly callers: number
-}
 
 export interface Plan {
   /** For each node. */
@@ -53,8 +34,6 @@ export interface Plan {
   /** The CPU seconds of the average node. */
   readonly warmUp: number
   readonly seconds: number
-  /** Of the throttle. A longer one delays every message, and a shorter one empties the caches. */
-  readonly periodMs: number
 }
 
 /** CPU times are in microseconds for one operation of the cluster. */
@@ -76,15 +55,9 @@ export interface Sample {
 export interface Measured extends Result<Sample> {
   /** The number of nodes that lead a shard. */
   readonly leaders: number
-  /** Of random transfers, one for each throttle. */
-  readonly throttled: readonly (Sample & Throttle)[]
 }
 
-export async function measureProcesses(
-  layout: Layout,
-  plan: Plan,
-  throttles: readonly Throttle[],
-): Promise<Measured> {
+export async function measureProcesses(layout: Layout, plan: Plan): Promise<Measured> {
   const cluster = await startCluster({
     ...layout,
     flags: NODE_FLAGS,
@@ -108,23 +81,11 @@ export async function measureProcesses(
     await mixed.finished()
 
     const figures = {} as Record<Workload, Sample>
-    const free = { uncounted: plan.seconds / 10, seconds: plan.seconds }
     for (const workload of WORKLOADS)
-      figures[workload] = await sample(cluster, operations[workload], inFlight, free)
+      figures[workload] = await sample(cluster, operations[workload], inFlight, plan.seconds)
     const { shards } = await cluster.node(1).admin.call('Status')
     const leaders = await leadingNodes(cluster)
-    const transfer = operations['random transfers']
-    const throttled: (Sample & Throttle)[] = []
-    for (const { share, callers } of throttles) {
-      const groups = pids.map((pid) => Cgroup.limitCpu(pid, share, plan.periodMs))
-      // A throttled node pauses for up to a second to collect garbage, so its sample is longer.
-      const periods = { uncounted: THROTTLED_UNCOUNTED_SECONDS, seconds: 2 * plan.seconds }
-      const result = await sample(cluster, transfer, callers * layout.nodes, periods).finally(() =>
-        groups.forEach((group) => group.remove()),
-      )
-      throttled.push({ ...result, share, callers })
-    }
-    return { layout, shards, leaders, figures, throttled }
+    return { layout, shards, leaders, figures }
   } finally {
     await cluster.destroy()
   }
@@ -157,7 +118,7 @@ async function sample(
   cluster: Cluster,
   operation: () => Promise<unknown>,
   inFlight: number,
-  { uncounted, seconds }: { readonly uncounted: number; readonly seconds: number },
+  seconds: number,
 ): Promise<Sample> {
   const pids = pidsOf(cluster)
   const entriesSoFar = (): Promise<number> => totalOf(cluster, 'ringkv_log_batch_entries_sum')
@@ -176,7 +137,7 @@ async function sample(
   const busiestLoop = (from: Reading, to: Reading): number => Math.max(...micros('loops', from, to))
   try {
     const isSteady = (): boolean => load.started >= UNCOUNTED_PER_CALLER * inFlight
-    await pause(uncounted * 1000)
+    await pause(seconds * 100)
     await eventually('the load is steady', isSteady, TIMEOUT_MS, 100)
     load.take()
     const first = read()
