@@ -6,7 +6,7 @@
  *   npx tsx examples/shop.ts 127.0.0.1:7401      # in another
  */
 import { randomUUID } from 'node:crypto'
-import { orderedKey, RingKv, WorkQueue } from 'ringkv-client'
+import { orderedKey, RingKv, WorkQueue } from 'ringkv'
 
 interface Profile {
   name: string

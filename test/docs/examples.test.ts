@@ -17,7 +17,6 @@ const OPTIONS: ts.CompilerOptions = {
   typeRoots: [join(PROJECT, 'node_modules/@types')],
   paths: {
     ringkv: SDK,
-    'ringkv-client': SDK,
     'ringkv/testing': [join(PROJECT, 'src/local-cluster/testing.ts')],
   },
 }

@@ -289,7 +289,7 @@ describe('installing the npm packages', () => {
 
       it('under Jest, with either package', async () => {
         for (const name of ['ringkv-client', 'ringkv']) {
-          const source = example.replace('ringkv-client', name) + otherRealm
+          const source = example.replace(`'ringkv'`, `'${name}'`) + otherRealm
           writeFileSync(join(project, `${name}.jest.test.js`), source)
         }
         const options = ['--json', '--runInBand', '--no-cache', '--testTimeout=60000']
