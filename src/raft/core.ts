@@ -1,6 +1,29 @@
 /**
- * The two inputs of the Raft state machine: `tick` and `step`. Each role's rules are in a separate
- * file.
+ * The Raft state machine of one replica. Its inputs are `tick` and `step`, and its output is a
+ * `Ready` (ready.ts). Replicas A, B and C start as followers in term 1, with equal logs that end at
+ * index 5. They elect a leader like this:
+ *
+ * 1. A's randomized election timeout elapses first. It sends `MsgPreVote`, which asks whether it
+ *    could win and changes no term (election.ts).
+ * 2. B agrees, which makes a majority with A. A becomes a candidate in term 2, persists that term
+ *    and its own vote, and sends `MsgVote`.
+ * 3. B has not voted in term 2, and A's log is as up to date as its own. It persists its vote, and
+ *    responds with `MsgVoteResp`.
+ * 4. A has two of three votes (candidate.ts), and becomes the leader. It appends an empty entry at
+ *    index 6, whose commit also commits all earlier entries (leader.ts).
+ *
+ * A write is then replicated like this:
+ *
+ * 5. A appends it at index 7 (proposals.ts). While it writes the entry to its disk, it sends it to
+ *    B and C in a `MsgApp`, with the index and term of entry 6 (replication.ts).
+ * 6. B has that entry 6, so its log matches A's. It persists entry 7, and responds with
+ *    `MsgAppResp` (follower.ts).
+ * 7. Entry 7 is on the disks of A and B, a majority, so A commits it without waiting for C. A's
+ *    caller applies it, and responds to the client.
+ * 8. B and C learn the commit index from A's next message, and apply the entry too.
+ *
+ * If A now dies, C cannot win without entry 7: it needs B's vote, and B refuses a candidate whose
+ * log is behind its own. Every later leader therefore has every committed entry.
  *
  * `step` follows the order of the thesis: first the term check, which may make this replica a
  * follower or fully determine the response; then the messages that all roles handle alike (storage

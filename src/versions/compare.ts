@@ -13,6 +13,10 @@
  * | {store: 10, phone: 20}  | laptop: 25    | `CONCURRENT`: each has an event of its own    |
  * | {store: 10, phone: 20}  | none          | `STALE`: an online write after an older read  |
  *
+ * `compareWithHead` makes this comparison on the server. The SDK's `compareClocks`
+ * (client/wire/clocks.ts), which the README calls, runs it in both directions: two clocks are
+ * `concurrent` if neither has seen all events of the other.
+ *
  * The timestamps of a key's versions increase, and each version's clock dominates all earlier ones.
  * A context with the head's timestamp has therefore seen everything. A context with a lower
  * timestamp has missed a write, unless the only writes it missed are the writer's own offline
