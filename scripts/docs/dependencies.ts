@@ -56,6 +56,8 @@ export function dependenciesPage(page: PageBuilder): void {
     '## Runtime dependencies',
     'These packages are distributed with RingKV. Platform-specific builds of a package are not\n' +
       'listed separately.',
+    '`prom-client` is deprecated. It stays because its successor, `@prometheus-io/client`, needs\n' +
+      'Node.js 22, while RingKV supports 20.11.',
     table(
       ['Package', 'Version', 'License'],
       [...releases.keys()].sort().map((release) => releases.get(release)!),
