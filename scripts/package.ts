@@ -9,6 +9,7 @@ import { createHash } from 'node:crypto'
 import {
   copyFileSync,
   cpSync,
+  lstatSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -17,7 +18,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { VERSION } from '../src/base/version.ts'
 import { addModules } from './package/modules.ts'
@@ -65,12 +66,10 @@ function fill(root: string, withNode: boolean): void {
 
 /** The SHA-256 of every file, in the format of `sha256sum --check`. */
 function manifestOf(root: string): string {
-  const entries = readdirSync(root, { recursive: true, withFileTypes: true })
-  const files = entries.filter((entry) => !entry.isDirectory())
-  const specialFile = files.find((entry) => !entry.isFile())
-  if (specialFile !== undefined)
-    throw new Error(`${specialFile.name} is neither file nor directory`)
-  const paths = files.map((entry) => relative(root, join(entry.parentPath, entry.name)))
+  const entries = readdirSync(root, { recursive: true, encoding: 'utf8' })
+  const paths = entries.filter((path) => !lstatSync(join(root, path)).isDirectory())
+  const specialFile = paths.find((path) => !lstatSync(join(root, path)).isFile())
+  if (specialFile !== undefined) throw new Error(`${specialFile} is neither file nor directory`)
   return paths
     .sort()
     .map((path) => `${sha256Of(join(root, path))}  ./${path}\n`)

@@ -1,6 +1,6 @@
 /** Finds and runs script files, and reports how strictly each matches (FORMAT.md, section 9). */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ConfChangeRunner } from './confchange-runner.ts'
 import { parseDirectives, type Directive } from './data-driven.ts'
@@ -30,9 +30,8 @@ export function defaultFolder(): string {
  */
 export function scriptFiles(folder: string): readonly string[] {
   if (!existsSync(folder)) return []
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((found) => found.isFile() && found.name.endsWith('.txt'))
-    .map((found) => relative(folder, join(found.parentPath, found.name)))
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.txt'))
     .sort()
 }
 

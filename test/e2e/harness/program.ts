@@ -52,10 +52,9 @@ function build(): void {
 
 function isStale(): boolean {
   const builtAt = Math.min(modified(KVD), modified(KVCTL))
-  const sources = readdirSync(join(ROOT, 'src'), { recursive: true, withFileTypes: true })
-  return sources.some(
-    (entry) => entry.isFile() && modified(join(entry.parentPath, entry.name)) > builtAt,
-  )
+  return readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
+    .map((name) => join(ROOT, 'src', name))
+    .some((path) => statSync(path).isFile() && modified(path) > builtAt)
 }
 
 /** The modification time in milliseconds, or 0 if the file does not exist. */
