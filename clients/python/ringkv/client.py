@@ -6,29 +6,26 @@ A keyword is the route's parameter of the same name, in snake case. The node val
 from __future__ import annotations
 
 import contextlib
-import copy
 import math
-import re
 import ssl
 import urllib.parse
 import weakref
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 
 from . import values
-from .connection import Headers, Request
+from .connection import Headers, Request, json_request, with_headers
 from .errors import RingKvError
 from .login import Login, Path, TlsFiles
-from .operations import TIMEOUT_S_MAX, OperationIds, Write, apply_once, single_id
+from .operations import TIMEOUT_S_MAX, OperationIds, Write, single_id
 from .process import PerProcess
 from .results import ConflictLog, History, Row, conflict_of, row_of
-from .transport import Transport, json_request
+from .transport import Transport
 from .values import Json, Key, ValueType
 from .watch import Watch
 
 Consistency = Literal["strict", "snapshot", "stale"]
 Policy = Literal["auto", "lww", "abort", "text"]
-_Client = TypeVar("_Client", bound="RingKv")
 
 # The default time limit of a call, with all its attempts.
 TIMEOUT_S = 30
@@ -39,7 +36,7 @@ _KEY_PARAMETERS = ("key", "prefix", "start", "end", "after", "partition", "parti
 _JSON_PARAMETERS = ("equals", "gt", "gte", "lt", "lte")
 
 
-class RingKv:
+class RingKv(contextlib.AbstractContextManager["RingKv"]):
     """A client that threads and forked processes may share.
 
     For https URLs, give either the paths of PEM files or a `tls` context. Only a client without
@@ -66,7 +63,7 @@ class RingKv:
             raise ValueError("give both user and password, or neither")
         if timeout is not None and not 0 < timeout <= TIMEOUT_S_MAX:
             raise ValueError(f"timeout must be above 0 and at most {TIMEOUT_S_MAX} seconds")
-        self.base = f"/v1/keyspaces/{urllib.parse.quote(keyspace, safe='')}"
+        self._base = f"/v1/keyspaces/{urllib.parse.quote(keyspace, safe='')}"
         self.timeout = TIMEOUT_S if timeout is None else timeout
         self._ids = OperationIds()
         self._watches: PerProcess[weakref.WeakSet[Watch]] = PerProcess(weakref.WeakSet)
@@ -75,15 +72,6 @@ class RingKv:
             TlsFiles(ca_file, cert_file, key_file) if has_files else tls,
             None if user is None or password is None else Login(user, password),
         )
-
-    @property
-    def urls(self) -> list[str]:
-        """The nodes, in the order in which the next call tries them."""
-        return self._transport.urls
-
-    @urls.setter
-    def urls(self, urls: list[str]) -> None:
-        self._transport.urls = urls
 
     def read(
         self,
@@ -125,9 +113,8 @@ class RingKv:
         """Overwrites a value and its TTL. `type="json"` stores any JSON data as a document."""
         target = self._key_target("keys", key, ttl_ms=ttl_ms, actor=actor)
         sent = values.encode_value(value, type, if_match)
-        headers = {"Content-Type": values.NOTATION_TYPE, **_preconditions(if_match, if_absent)}
-        request = Request("PUT", target, values.serialize(sent), headers)
-        return self._write_key(key, request, operation, sent)
+        request = json_request(target, sent, "PUT", values.NOTATION_TYPE)
+        return self._write_key(key, _guarded(request, if_match, if_absent), operation, sent)
 
     def delete(
         self,
@@ -138,9 +125,8 @@ class RingKv:
         operation: Headers | None = None,
     ) -> Json:
         """Deletes a key."""
-        target = self._key_target("keys", key, actor=actor)
-        request = Request("DELETE", target, headers=_preconditions(if_match, False))
-        return self._write_key(key, request, operation)
+        request = Request("DELETE", self._key_target("keys", key, actor=actor))
+        return self._write_key(key, _guarded(request, if_match), operation)
 
     def patch(
         self,
@@ -158,12 +144,8 @@ class RingKv:
             raise TypeError(f"a patch must be a dict or a list, not {type(patch).__name__}")
         kind = "merge-patch" if isinstance(patch, dict) else "json-patch"
         target = self._key_target("keys", key, if_exists=if_exists, actor=actor)
-        headers = {
-            "Content-Type": f"application/{kind}+json",
-            **_preconditions(if_match, if_absent),
-        }
-        request = Request("PATCH", target, values.serialize(patch), headers)
-        return self._write_key(key, request, operation)
+        request = json_request(target, patch, "PATCH", f"application/{kind}+json")
+        return self._write_key(key, _guarded(request, if_match, if_absent), operation)
 
     def merge(
         self,
@@ -198,17 +180,9 @@ class RingKv:
             if isinstance(body.get(name), (list, tuple)):
                 body[name] = [values.encode_step(step) for step in body[name]]
                 steps += body[name]
-        keys: list[Json] = [
-            {name: it[name] for name in ("keyspace", "key") if name in it} for it in steps
-        ]
+        request = json_request(self._target("txn"), body)
         may_write = any(step.get("op", "get") not in _READS for step in steps)
-        target = self._target("txn")
-        write = Write(
-            json_request(target, body),
-            keys if may_write else [],
-            self._target("resolve"),
-            on_retry=lambda: json_request(target, {**body, "lock": True}),
-        )
+        write = Write(request, steps if may_write else [], self._target("resolve"), body)
         response = self._write(write, operation)
         if response["results"]:
             ran = zip(response["results"], body["then" if response["succeeded"] else "else"])
@@ -343,15 +317,8 @@ class RingKv:
                 self._watches.get().pop().close()
         self._transport.close()
 
-    def __enter__(self: _Client) -> _Client:
-        return self
-
     def __exit__(self, *_: object) -> None:
         self.close()
-
-    def __getstate__(self) -> Json:
-        """A copy has its own list of nodes."""
-        return {**self.__dict__, "_transport": copy.copy(self._transport)}
 
     def _rows(
         self, route: str, limit: int | None, page_size: int, **parameters: Any
@@ -368,7 +335,7 @@ class RingKv:
 
     def _fetch(self, target: str) -> Json:
         with self._transport.call(self.timeout) as call:
-            return dict(values.parse(call.send(Request("GET", target))[1]))
+            return call.fetch(Request("GET", target))
 
     def _write_key(
         self, key: Key, request: Request, operation: Headers | None, sent: Any = None
@@ -378,10 +345,7 @@ class RingKv:
 
     def _write(self, write: Write, operation: Headers | None) -> Json:
         with self._transport.call(self.timeout) as call:
-            if operation:
-                return apply_once(call, write, operation)
-            with self._ids.next(call) as operation:
-                return apply_once(call, write, operation)
+            return self._ids.apply(call, write, operation)
 
     def _key_target(self, route: str, key: Key, **parameters: Any) -> str:
         """Unlike an optional parameter, this key is refused if it is None."""
@@ -399,8 +363,8 @@ class RingKv:
                 text = values.serialize(given)
             else:
                 text = str.encode(given if isinstance(given, str) else str(given))
-            query[re.sub("_(.?)", lambda match: match[1].upper(), name)] = text
-        return f"{self.base}/{route}?{urllib.parse.urlencode(query)}".rstrip("?")
+            query[values.camel_case(name)] = text
+        return f"{self._base}/{route}?{urllib.parse.urlencode(query)}".rstrip("?")
 
 
 def _arguments(variables: Json, *omitted: str) -> Json:
@@ -409,8 +373,8 @@ def _arguments(variables: Json, *omitted: str) -> Json:
     return {name: variables[name] for name in names}
 
 
-def _preconditions(if_match: str | None, if_absent: bool) -> Headers:
+def _guarded(request: Request, if_match: str | None, if_absent: bool = False) -> Request:
     headers = {"If-None-Match": "*"} if if_absent else {}
     if if_match is not None:
         headers["If-Match"] = "*" if if_match == "*" else f'"{values.bare_context(if_match)}"'
-    return headers
+    return with_headers(request, headers)

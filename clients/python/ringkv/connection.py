@@ -13,9 +13,11 @@ import time
 import traceback
 import urllib.parse
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
+
+from .values import serialize
 
 if sys.platform == "linux":
     import fcntl
@@ -39,6 +41,16 @@ class Request:
     target: str
     body: bytes = b""
     headers: Headers = field(default_factory=dict)
+
+
+def json_request(
+    target: str, body: Any, method: str = "POST", media_type: str = "application/json"
+) -> Request:
+    return Request(method, target, serialize(body), {"Content-Type": media_type})
+
+
+def with_headers(request: Request, headers: dict[str, str]) -> Request:
+    return replace(request, headers={**request.headers, **headers})
 
 
 def is_network_error(error: BaseException) -> bool:
@@ -98,7 +110,10 @@ class Connection:
             self._http = http.client.HTTPConnection(parts.netloc)
         self._http.sock = sock = self._connect(self._http.host, self._http.port)
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.shows_progress = _limit_unsent_bytes(sock)
+        if _NOTSENT_LOWAT is not None:
+            with ignoring(OSError):
+                sock.setsockopt(socket.IPPROTO_TCP, _NOTSENT_LOWAT, PIECE_BYTES)
+                self.shows_progress = True
         if tls is not None and parts.scheme == "https":
             self._http.sock = self._sock = secure = tls.wrap_socket(
                 sock, server_hostname=self._http.host, do_handshake_on_connect=False
@@ -174,14 +189,6 @@ class Connection:
                     sock.connect(address)
                     unless_connected.pop_all()
                 return sock
-
-
-def _limit_unsent_bytes(sock: socket.socket) -> bool:
-    if _NOTSENT_LOWAT is not None:
-        with ignoring(OSError):
-            sock.setsockopt(socket.IPPROTO_TCP, _NOTSENT_LOWAT, PIECE_BYTES)
-            return True
-    return False
 
 
 def _unacknowledged_bytes(sock: socket.socket) -> int:

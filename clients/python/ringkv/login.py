@@ -10,12 +10,14 @@ import time
 from collections.abc import Callable
 from typing import Any, NamedTuple, Union
 
+from .connection import Request, json_request
 from .errors import NoResponseError, RingKvError, transient_problem
 from .process import PerProcess
 from .values import Json
 
 Path = Union[str, os.PathLike[str]]
 
+LOGIN = "/v1/login"
 # The part of a token's lifetime after which it is replaced.
 _RENEWAL = 0.8
 
@@ -45,29 +47,28 @@ class Login:
     """In each process, one thread logs in while the others wait for its result."""
 
     def __init__(self, user: str, password: str) -> None:
-        self._credentials = {"user": user, "password": password}
+        self._request = json_request(LOGIN, {"user": user, "password": password})
         self._token = Token("", -math.inf)
         # The problem of the last login that a node refused.
         self._refusal: Json | None = None
-        self._lock = PerProcess(_new_lock)
+        self._lock = PerProcess(threading.Semaphore)
 
     def token(
-        self, log_in: Callable[[Json], Json], deadline: float, rejected: Token | None
+        self, fetch: Callable[[Request], Json], deadline: float, rejected: Token | None
     ) -> Token:
         """A current token other than the one that a node has `rejected`."""
         earlier_refusal = self._refusal
         if self._is_current(rejected):
             return self._token
         lock = self._lock.get()
-        left_s = max(0, deadline - time.monotonic())
-        if not lock.acquire(timeout=min(left_s, threading.TIMEOUT_MAX)):
+        if not lock.acquire(timeout=min(deadline - time.monotonic(), threading.TIMEOUT_MAX)):
             raise NoResponseError(transient_problem("DEADLINE", "no response to the login"))
         try:
             if not self._is_current(rejected):
                 # Each waiting thread would repeat a wrong password, until the nodes block the user.
                 if self._refusal is not None and self._refusal is not earlier_refusal:
                     raise RingKvError(self._refusal)
-                self._renew(log_in)
+                self._renew(fetch)
             return self._token
         finally:
             lock.release()
@@ -75,17 +76,12 @@ class Login:
     def _is_current(self, rejected: Token | None) -> bool:
         return self._token != rejected and time.monotonic() < self._token.renewal
 
-    def _renew(self, log_in: Callable[[Json], Json]) -> None:
+    def _renew(self, fetch: Callable[[Request], Json]) -> None:
         start = time.monotonic()
         try:
-            grant = log_in(self._credentials)
+            grant = fetch(self._request)
         except RingKvError as error:
             if error.problem["retry"] == "no":
                 self._refusal = error.problem
             raise
         self._token = Token(grant["token"], start + _RENEWAL * grant["expiresInMs"] / 1000)
-
-
-def _new_lock() -> threading.Lock:
-    """Unlike `threading.Lock` itself, this function can be pickled in every version of Python."""
-    return threading.Lock()

@@ -8,56 +8,61 @@
 
 from __future__ import annotations
 
-import contextlib
 import hashlib
 import json
+import math
 import secrets
-from collections.abc import Callable, Iterator
+import time
 from dataclasses import dataclass
 
-from .connection import Headers, Request
+from .connection import Headers, Request, json_request, with_headers
 from .errors import NoResponseError, RingKvError, transient_problem
 from .process import PerProcess
-from .transport import Call, json_request, with_headers
-from .values import Json, parse
+from .transport import Call
+from .values import Json
 
 # The least lifetime of an operation id.
 _LIFETIME_MICROS = 60_000_000
 # An id lives for two time limits, and nodes allow it ten minutes.
 TIMEOUT_S_MAX = 270
+# A sequence that has been idle for longer is not continued.
+_IDLE_S = 10
 
 
 @dataclass(frozen=True)
 class Write:
     request: Request
-    # The keys by which its outcome is resolved. It has none if it writes nothing.
-    keys: list[Json]
+    # The steps by whose keys its outcome is resolved. It has none if it writes nothing.
+    steps: list[Json]
     resolve_target: str
-    # Creates the request that replaces it after RETRY.
-    on_retry: Callable[[], Request] | None = None
+    # The body of a transaction, which reserves its keys after RETRY.
+    transaction: Json | None = None
 
 
 class OperationIds:
     """Sequences of ids. Each serves one call at a time, so its last id is its low-water mark."""
 
     def __init__(self) -> None:
-        # The client id and last sequence number of each sequence that no call is using.
-        self._idle: PerProcess[list[tuple[str, int]]] = PerProcess(list)
+        # The client id, next number and last wall time of each sequence that no call is using.
+        self._idle: PerProcess[list[tuple[str, int, float]]] = PerProcess(list)
 
-    @contextlib.contextmanager
-    def next(self, call: Call) -> Iterator[Headers]:
+    def apply(self, call: Call, write: Write, operation: Headers | None) -> Json:
         """After an error the sequence ends, since its next id would erase an unknown outcome."""
+        if operation:
+            return _apply_once(call, write, operation)
         idle = self._idle.get()
         try:
-            client, sequence = idle.pop()
+            client, sequence, used = idle.pop()
         except IndexError:
-            client, sequence = secrets.token_hex(16), 0
-        sequence += 1
-        yield {
-            "RingKV-Operation": f"{client}.{sequence}.{_expiry(call)}",
-            "RingKV-Low-Water": str(sequence),
-        }
-        idle.append((client, sequence))
+            used = -math.inf
+        # Every machine that was restored from one snapshot would continue the same sequence.
+        if abs(time.time() - used) > _IDLE_S:
+            client, sequence = secrets.token_hex(16), 1
+        id_text = f"{client}.{sequence}.{_expiry(call)}"
+        headers = {"RingKV-Operation": id_text, "RingKV-Low-Water": str(sequence)}
+        result = _apply_once(call, write, headers)
+        idle.append((client, sequence + 1, time.time()))
+        return result
 
 
 def single_id(call: Call) -> Headers:
@@ -70,11 +75,11 @@ def _expiry(call: Call) -> int:
     return call.cluster_time() + max(_LIFETIME_MICROS, int(2 * call.timeout_s * 1e6))
 
 
-def apply_once(call: Call, write: Write, first: Headers) -> Json:
+def _apply_once(call: Call, write: Write, first: Headers) -> Json:
     request, operation = write.request, first
     while True:
         try:
-            return dict(parse(call.send(with_headers(request, operation))[1]))
+            return call.fetch(with_headers(request, operation))
         except RingKvError as error:
             is_lost = error.code == "RETRY"
             # An error describes only its own attempt, unless the request itself is invalid.
@@ -89,8 +94,8 @@ def apply_once(call: Call, write: Write, first: Headers) -> Json:
                 raise
         call.is_in_doubt = False
         operation = _successor_of(operation)
-        if write.on_retry is not None:
-            request = write.on_retry()
+        if write.transaction is not None:
+            request = json_request(request.target, {**write.transaction, "lock": True})
 
 
 def _is_invalid(error: RingKvError) -> bool:
@@ -100,14 +105,15 @@ def _is_invalid(error: RingKvError) -> bool:
 
 def _resolve(call: Call, write: Write, operation: Headers) -> str | None:
     """The outcome of an operation, if it can be learned. An aborted one can never commit."""
-    if not write.keys:
+    if not write.steps:
         return "aborted"
     if call.left_s <= 0:
         return None
-    distinct = list({json.dumps(key): key for key in write.keys}.values())
+    keys = [{name: it[name] for name in ("keyspace", "key") if name in it} for it in write.steps]
+    distinct = list({json.dumps(key): key for key in keys}.values())
     body = {"operation": operation["RingKV-Operation"], "keys": distinct}
     try:
-        return str(parse(call.send(json_request(write.resolve_target, body))[1])["outcome"])
+        return str(call.fetch(json_request(write.resolve_target, body))["outcome"])
     except RingKvError:
         return None
 

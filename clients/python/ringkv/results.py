@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
-from typing import Any
+from dataclasses import dataclass, field, fields
+from typing import Any, TypeVar
 
 from .errors import RingKvError
-from .values import Json, Key, ValueType, decode_value, typed_context
+from .values import Json, Key, ValueType, camel_case, decode_result, decode_value
+
+T = TypeVar("T")
+_SIDES = ("base", "theirs", "mine", "merged")
 
 
 @dataclass(frozen=True)
@@ -103,43 +106,21 @@ def error_of(problem: Json) -> RingKvError:
 
 
 def row_of(row: Json) -> Row:
-    return Row(
-        decode_value(row["key"])[0],
-        *decode_value(row.get("value")),
-        context=typed_context(row.get("context", ""), row.get("value")),
-        timestamp=row["timestamp"],
-        expiry=row.get("expiry"),
-        author=row.get("author"),
-        clock=row.get("clock"),
-        clock_dropped=row.get("clockDropped"),
-    )
+    return _build(Row, {"context": "", **decode_result(row)})
 
 
 def conflict_of(conflict: Json) -> Conflict:
-    return Conflict(
-        key=decode_value(conflict["key"])[0],
-        reason=conflict["reason"],
-        base=_side_of(conflict.get("base")),
-        theirs=_side_of(conflict.get("theirs")),
-        mine=_side_of(conflict.get("mine")),
-        at=conflict.get("at"),
-        outcome=conflict.get("outcome"),
-        merged=_side_of(conflict.get("merged")),
-        details=conflict,
-    )
+    sides = {name: _side_of(conflict[name]) for name in _SIDES if conflict.get(name)}
+    return _build(Conflict, decode_result(conflict), details=conflict, **sides)
 
 
-def _side_of(side: Json | None) -> Side | None:
-    if side is None:
-        return None
+def _side_of(side: Json) -> Side:
     value, kind = decode_value(side.get("preview", side.get("value")))
-    return Side(
-        _value=None if side["truncated"] else value,
-        preview=value if side["truncated"] else None,
-        type=kind,
-        timestamp=side["timestamp"],
-        author=side.get("author"),
-        clock=side["clock"],
-        clock_dropped=side.get("clockDropped"),
-        truncated=side["truncated"],
-    )
+    whole, preview = (None, value) if side["truncated"] else (value, None)
+    return _build(Side, side, _value=whole, preview=preview, type=kind)
+
+
+def _build(kind: type[T], members: Json, **given: Any) -> T:
+    """A field that is not given has the member of the same name, or None."""
+    names = [each.name for each in fields(kind)]  # type: ignore[arg-type]
+    return kind(**{name: given.get(name, members.get(camel_case(name))) for name in names})

@@ -3,7 +3,7 @@
 1. A call has one deadline, for all its requests and their attempts.
 2. An attempt goes to the first node in the list. It continues for as long as bytes move.
 3. A node that fails, or is silent for its share of the time left, moves to the end of the list.
-4. The last node that may still succeed gets all the time left.
+4. The last node that may still succeed gets all the time left, unless only another one responds.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ import ssl
 import time
 import urllib.parse
 from collections.abc import Iterator
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
-from .connection import PIECE_BYTES, Connection, Request, is_network_error
+from .connection import PIECE_BYTES, Connection, Request, ignoring, is_network_error, with_headers
 from .errors import NoResponseError, RingKvError, transient_problem
-from .login import Login, TlsFiles
+from .login import LOGIN, Login, TlsFiles
 from .process import PerProcess
 from .results import error_of
-from .values import Json, parse, serialize
+from .values import Json, parse
 
 # The least pause before the nodes are tried again, by a call and by a watch.
 _PAUSE_S = 0.1
@@ -38,7 +38,6 @@ _NETWORK_S = 1.0
 # How long the cluster's time is extrapolated from the last response.
 _READING_S = 3600
 _SLOW = ("DEADLINE", "OUTCOME_UNKNOWN")
-_LOGIN = "/v1/login"
 
 Response = tuple[http.client.HTTPResponse, bytes]
 
@@ -60,11 +59,15 @@ class Transport:
             if parts.scheme == "http" and (tls is not None or login is not None):
                 raise ValueError(f"tls and a login need https, not {url!r}")
         self.urls = urls
-        self.tls = tls
+        self._tls = tls
         self.login = login
         # The cluster's time in the last response, and this machine's monotonic and wall time then.
         self.reading = (0, 0.0, 0.0)
         self._idle: PerProcess[list[Connection]] = PerProcess(list)
+
+    @property
+    def tls(self) -> ssl.SSLContext | None:
+        return self._tls.context if isinstance(self._tls, TlsFiles) else self._tls
 
     @contextlib.contextmanager
     def call(self, timeout_s: float) -> Iterator[Call]:
@@ -89,18 +92,18 @@ class Transport:
                 self._idle.get().pop().close()
 
 
+@dataclass
 class Call:
     """The requests of one call, which share its deadline."""
 
-    def __init__(
-        self, transport: Transport, connection: Connection, timeout_s: float, deadline: float
-    ) -> None:
-        self.timeout_s = timeout_s
-        self.deadline = deadline
-        # Whether a node may have applied a copy of the current write, or may still do so.
-        self.is_in_doubt = False
-        self._transport = transport
-        self._connection = connection
+    _transport: Transport
+    _connection: Connection
+    timeout_s: float
+    deadline: float
+    # Whether a node may have applied a copy of the current write, or may still do so.
+    is_in_doubt: bool = False
+
+    def __post_init__(self) -> None:
         self._silence_s = _SILENCE_S
 
     @property
@@ -115,6 +118,9 @@ class Call:
             return micros + int(age_s * 1e6)
         return int(self.send(Request("POST", "/v1/operations"))[0].headers["RingKV-Time"])
 
+    def fetch(self, request: Request) -> Json:
+        return dict(parse(self.send(request)[1]))
+
     def send(
         self, request: Request, *, accepted: str | None = None, is_stream: bool = False
     ) -> Response:
@@ -123,7 +129,7 @@ class Call:
         An error with the code `accepted` is a result. The body of a stream is left unread.
         """
         transport = self._transport
-        login = None if request.target == _LOGIN else transport.login
+        login = None if request.target == LOGIN else transport.login
         token = rejected = None
         failed: set[str] = set()
         # These responded with a transient error, and keep a share of the time for another attempt.
@@ -134,12 +140,16 @@ class Call:
         barred: set[str] = set()
         while True:
             if login is not None:
-                token = login.token(self._log_in, self.deadline, rejected)
+                token = login.token(self.fetch, self.deadline, rejected)
                 request = with_headers(request, {"Authorization": f"Bearer {token.text}"})
             urls = transport.urls
             untried = [each for each in urls if each not in failed] or urls
             url = untried[0]
             shares = len(busy.union(untried) - down | {url})
+            if shares == 1 and len(urls) > 1 and url not in down and not is_stream:
+                # A frozen node ends up last, and must not take the time of one that has recovered.
+                failed.add(url)
+                url = next(filter(self._responds, dict.fromkeys([url, *urls[::-1]])), url)
             busy.discard(url)
             down.discard(url)
             is_reused = self._connection.is_open_to(url)
@@ -189,16 +199,25 @@ class Call:
                 failed.clear()
             self._back_off(error, have_all_failed, RECONNECT_S if is_stream else _PAUSE_S)
 
+    def _responds(self, url: str) -> bool:
+        connection = self._connection
+        connection.deadline = self.deadline
+        connection.reach_s = connection.silence_s = min(_SILENCE_S, self.left_s / 10)
+        with contextlib.closing(connection), ignoring(OSError, http.client.HTTPException):
+            connection.open(url, self._transport.tls)
+            return "RingKV-Time" in connection.exchange(Request("HEAD", "/v1/openapi.json")).headers
+        return False
+
     def _prepare(
         self, url: str, is_open: bool, shares: int, request: Request, is_stream: bool
     ) -> None:
         """Sets the time limits of an attempt, and connects."""
-        connection, tls = self._connection, self._transport.tls
+        connection = self._connection
         share_s = min(self.left_s, self.timeout_s) / min(shares, _SHARES_MAX)
         connection.deadline = self.deadline
         connection.reach_s = connection.silence_s = min(self._silence_s, share_s)
         if not is_open:
-            connection.open(url, tls.context if isinstance(tls, TlsFiles) else tls)
+            connection.open(url, self._transport.tls)
         if shares == 1 and not is_stream:
             connection.silence_s = share_s
         if len(request.body) > PIECE_BYTES:
@@ -208,7 +227,7 @@ class Call:
 
     def _attempt(self, request: Request, is_stream: bool) -> Response:
         """Returns only a complete response of a node, or the start of its stream."""
-        if request.target != _LOGIN:
+        if request.target != LOGIN:
             silence_s = min(self._connection.silence_s, self.left_s)
             limit_ms = max(1, int(1000 * (silence_s - min(silence_s / 5, _NETWORK_S))))
             separator = "&" if "?" in request.target else "?"
@@ -219,20 +238,20 @@ class Call:
         media_type = response.headers.get_content_type()
         if is_stream and (response.status, media_type) == (200, "text/event-stream"):
             return response, b""
-        with response:
-            reading = response.headers.get("RingKV-Time", "")
-            if response.status == 200:
-                # Without a length, a body that is cut short would look whole.
-                has_length = response.length is not None or response.chunked
-                if is_stream or not (has_length and reading.isdecimal()):
-                    raise _NotFromNode(response)
-                content = response.read()
-            elif media_type == "application/problem+json" and _is_own(content := response.read()):
-                self.is_in_doubt = self.is_in_doubt if response.status == 500 else was_in_doubt
-            else:
-                raise _NotFromNode(response)
-        if reading.isdecimal():
+        if has_time := (reading := response.headers.get("RingKV-Time", "")).isdecimal():
             self._transport.reading = (int(reading), time.monotonic(), time.time())
+        with response:
+            # Without a length, a body that is cut short would look whole.
+            has_length = response.length is not None or response.chunked
+            if response.status == 200 and has_length and has_time and not is_stream:
+                return response, response.read()
+            is_problem = response.status != 200 and media_type == "application/problem+json"
+            if not is_problem or not _is_own(content := response.read()):
+                raise _NotFromNode(response)
+        # A proxy, which names itself, may have sent the write to another node before this one.
+        is_relayed = "Server" in response.headers or "Via" in response.headers
+        if response.status != 500 and not (is_relayed and response.status in (429, 503)):
+            self.is_in_doubt = was_in_doubt
         return response, content
 
     def _back_off(self, error: RingKvError, have_all_failed: bool, least_s: float) -> None:
@@ -244,20 +263,10 @@ class Call:
             )
         pause_s = error.problem.get("retryAfterMs", 0) / 1000
         # The pause that one node asks for must not use up the time of those not yet tried.
-        pause_s = max(pause_s, least_s) if have_all_failed else min(pause_s, self.left_s / 10)
+        most_s = min(self.left_s, self.timeout_s) / 10
+        pause_s = max(pause_s, least_s) if have_all_failed else min(pause_s, most_s)
         if pause_s >= self.left_s or self._connection.aborted.wait(pause_s):
             raise error
-
-    def _log_in(self, credentials: Json) -> Json:
-        return dict(parse(self.send(json_request(_LOGIN, credentials))[1]))
-
-
-def json_request(target: str, body: Json) -> Request:
-    return Request("POST", target, serialize(body), {"Content-Type": "application/json"})
-
-
-def with_headers(request: Request, headers: dict[str, str]) -> Request:
-    return replace(request, headers={**request.headers, **headers})
 
 
 def _is_own(content: bytes) -> bool:

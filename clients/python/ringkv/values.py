@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import base64
 import datetime
+import functools
 import json
+import re
 from collections.abc import Mapping
 from typing import Any, Literal, Union
 
@@ -31,11 +33,11 @@ def key_bytes(key: object) -> bytes:
     raise TypeError(f"a key must be str or bytes, not {type(key).__name__}")
 
 
-def encode_key(key: object) -> str | Json:
+def encode_key(key: object) -> Any:
     try:
         return key_bytes(key).decode()
     except UnicodeDecodeError:
-        return _encode_bytes(key_bytes(key))
+        return _encode_scalars(key)
 
 
 def encode_value(value: Any, wanted: ValueType | None, context: str | None = None) -> Any:
@@ -49,9 +51,7 @@ def encode_value(value: Any, wanted: ValueType | None, context: str | None = Non
         return {"json": value}
     if wanted not in (None, actual):
         raise TypeError(f"type is {wanted!r}, but the value has the type {actual!r}")
-    if actual == "list":
-        return [_encode_scalar(element) for element in value]
-    return _encode_scalar(value)
+    return _encode_scalars(value)
 
 
 def decode_value(notation: Any) -> tuple[Any, ValueType | None]:
@@ -71,11 +71,6 @@ def notation_of(media_type: str, body: bytes) -> Any:
     if media_type == "text/plain":
         return body.decode()
     return {"json": parse(body)} if media_type == "application/json" else parse(body)
-
-
-def typed_context(context: str, notation: Any) -> str:
-    is_marked = isinstance(notation, dict) and not isinstance(notation.get("json", {}), dict)
-    return context + _DOCUMENT_SUFFIX if context and is_marked else context
 
 
 def bare_context(context: str) -> str:
@@ -102,17 +97,23 @@ def encode_step(step: Any) -> Json:
 
 
 def decode_result(result: Json, sent: Any = None) -> Json:
-    """The result of an operation, or a change. `sent` is the notation of the value of a put."""
+    """A row, a change or the result of an operation. `sent` is the notation that a put sent."""
     decoded = dict(result)
     for name in {"key", "elements"}.intersection(result):
         decoded[name] = decode_value(result[name])[0]
+    value, kind = decode_value(result.get("value", sent))
     if "value" in result:
-        decoded["value"], decoded["type"] = decode_value(result["value"])
-    if "context" in result:
-        decoded["context"] = typed_context(result["context"], result.get("value", sent))
+        decoded.update(value=value, type=kind)
+    if result.get("context") and kind == "json" and not isinstance(value, dict):
+        decoded["context"] += _DOCUMENT_SUFFIX
     if "stored" in result:
         decoded["stored"] = decode_result(result["stored"])
     return decoded
+
+
+@functools.cache
+def camel_case(name: str) -> str:
+    return re.sub("_(.?)", lambda match: match[1].upper(), name)
 
 
 def serialize(data: Any) -> bytes:
@@ -157,12 +158,10 @@ def _is_scalar(value: Any) -> bool:
     return isinstance(value, (str, int, *_BYTES)) and not isinstance(value, bool)
 
 
-def _encode_bytes(data: bytes | bytearray | memoryview) -> Json:
-    return {"bytes": base64.b64encode(data).decode()}
-
-
-def _encode_scalar(value: Any) -> Any:
-    return _encode_bytes(value) if isinstance(value, _BYTES) else value
+def _encode_scalars(value: Any) -> Any:
+    if isinstance(value, (list, tuple)):
+        return [_encode_scalars(element) for element in value]
+    return {"bytes": base64.b64encode(value).decode()} if isinstance(value, _BYTES) else value
 
 
 def _decode_scalars(notation: Any) -> Any:

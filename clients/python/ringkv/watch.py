@@ -8,17 +8,17 @@ import itertools
 import time
 from collections.abc import Generator, Iterable, Iterator
 
-from .connection import Connection, Request, ignoring
+from .connection import Connection, Request, ignoring, with_headers
 from .errors import NoResponseError, RingKvError, transient_problem
 from .results import error_of
-from .transport import RECONNECT_S, Call, Transport, with_headers
+from .transport import RECONNECT_S, Call, Transport
 from .values import Json, decode_result, parse
 
 # A node sends a comment to an idle watch every 15 s.
 _SILENCE_S = 20.0
 
 
-class Watch(Iterator[Json]):
+class Watch(Iterator[Json], contextlib.AbstractContextManager["Watch"]):
     """The data of each event, with its name as `event`, and a `token` that resumes after it."""
 
     def __init__(
@@ -51,9 +51,6 @@ class Watch(Iterator[Json]):
         # The thread that runs the generator closes the connection itself.
         with contextlib.suppress(ValueError):
             self._source.close()
-
-    def __enter__(self) -> Watch:
-        return self
 
     def __exit__(self, *_: object) -> None:
         self.close()

@@ -3,7 +3,9 @@
 import copy
 import pickle
 import socket
+import time
 import unittest
+from unittest import mock
 
 from ringkv import RingKv, RingKvError
 from support import (
@@ -107,6 +109,27 @@ class Faults(unittest.TestCase):
         for each in [copy.copy(kv), copy.copy(kv), kv]:
             each.transact(add(5, "copied"))
         self.assertEqual(kv.get("copied")[0], 20)
+
+    def test_clients_that_resume_from_one_snapshot_have_their_own_ids(self):
+        for jump_s in [3600, -3600]:
+            key, kv = f"restored:{jump_s}", admin()
+            kv.transact(add(5, key))
+            snapshot = copy.deepcopy(kv._ids._idle.get())
+            for _ in range(2):
+                kv._ids._idle.get()[:] = snapshot
+                with mock.patch("time.time", return_value=time.time() + jump_s):
+                    kv.transact(add(5, key))
+            self.assertEqual(kv.get(key)[0], 15)
+
+    def test_a_refusal_behind_a_proxy_that_repeats_writes_is_resolved(self):
+        for status, code, name in [(503, "NO_QUORUM", "Server"), (429, "OVERLOADED", "Via")]:
+            _, headers, body = problem(status, code, "same-id", retryAfterMs=3_600_000)
+            refusal = (status, {**headers, name: "proxy"}, body)
+            with relay("/txn", lambda forward, it=refusal: forward() and it) as url:
+                self.assertEqual(RingKv(url).transact(add(5, code))["results"][0]["value"], 5)
+            with relay("/txn", lambda _, it=refusal: it) as url:
+                self.assertRaisesRegex(RingKvError, f"^{code}", RingKv(url).transact, add(5, code))
+            self.assertEqual(admin().get(code)[0], 5)
 
     def test_a_conditional_write_whose_response_is_lost_does_not_conflict_with_itself(self):
         with relay("/keys", lose_response) as url:

@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 from ringkv import NoResponseError, RingKv, RingKvError
-from support import CLUSTER, FORK, bytes_of, problem
+from support import BAD_GATEWAY, CLUSTER, FORK, bytes_of, problem
 
 OK = (200, {"Content-Type": "text/plain", "RingKV-Time": "1"}, b"{}")
 START = b"HTTP/1.1 200 OK\r\nRingKV-Time: 1\r\n"
@@ -31,7 +31,7 @@ def stub(respond, tls=False, buffer_bytes=16384):
                 if response := respond(self):
                     self.wfile.write(bytes_of(response))
 
-        do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
+        do_HEAD = do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
 
         def log_message(self, *_):
             pass
@@ -97,7 +97,7 @@ class Deadlines(unittest.TestCase):
                 urls = [url, last.replace("http", "https") if tls else last]
                 kv = RingKv(urls, timeout=2, ca_file=CLUSTER["ca"] if tls else None)
                 self.assertEqual([kv.read("a").value for _ in range(3)], ["a"] * 3)
-                self.assertEqual(kv.urls, urls)
+                self.assertEqual(kv._transport.urls, urls)
 
     def test_a_response_that_trickles_for_ever_ends_at_the_deadline(self):
         for start in [START + b"Long: ", START + b"Content-Length: 9999\r\n\r\n"]:
@@ -113,12 +113,25 @@ class Deadlines(unittest.TestCase):
     def test_the_last_node_that_may_succeed_gets_the_time_left(self):
         def needs_20_s(request):
             query = urllib.parse.parse_qs(urllib.parse.urlsplit(request.path).query)
-            is_enough = int(query["timeoutMs"][0]) > 20_000
+            is_enough = request.command == "HEAD" or int(query["timeoutMs"][0]) > 20_000
             return OK if is_enough else problem(503, "DEADLINE", "same-id")
 
         with stub(needs_20_s) as url, stub(lambda _: None) as down:
             for urls in [[url], [url, f"{url}/b", f"{url}/c"], [url, down], [down, url]]:
                 self.assertEqual(RingKv(urls).read("a").value, "{}")
+
+    def test_a_frozen_last_node_leaves_the_time_to_one_that_responds(self):
+        for failure in [problem(503, "DEADLINE", "same-id"), BAD_GATEWAY, None]:
+            respond = mock.Mock(side_effect=[failure, OK, OK])
+            with stub(respond) as url, silent() as frozen:
+                self.assertEqual(RingKv([url, frozen], timeout=20).read("a").value, "{}")
+
+    def test_a_node_that_responds_but_keeps_failing_is_asked_after_a_pause(self):
+        respond = mock.Mock(side_effect=lambda it: OK if it.command == "HEAD" else refusal)
+        refusal = (503, {"Retry-After": "3600"}, b"")
+        with stub(respond) as url, stub(lambda _: None) as down:
+            self.assertRaises(NoResponseError, RingKv([url, down], timeout=5).read, "a")
+        self.assertEqual([it.args[0].command for it in respond.call_args_list].count("GET"), 2)
 
     def test_the_pause_that_a_proxy_asks_for_is_kept(self):
         for pause in ["3600", "Fri, 01 Jan 2100 00:00:00 GMT"]:
@@ -161,6 +174,24 @@ class Requests(unittest.TestCase):
                 kv.put("a", 1)
         methods = [call.args[0].command for call in respond.call_args_list]
         self.assertEqual(methods, ["POST", *["PUT"] * 5, "POST", "PUT"])
+
+    def test_the_time_that_a_body_takes_does_not_shorten_the_life_of_an_id(self):
+        def slow_body(request):
+            request.wfile.write(START + b"Content-Type: text/plain\r\nContent-Length: 1\r\n\r\n")
+
+        def read(_):
+            passed.append(50)
+            return b"a"
+
+        passed = []
+        clock = mock.Mock(monotonic=lambda: time.monotonic() + sum(passed))
+        clock.time = lambda: time.time() + sum(passed)
+        with stub(slow_body) as url, mock.patch("ringkv.transport.time", clock):
+            kv = RingKv(url)
+            with mock.patch("http.client.HTTPResponse.read", read):
+                kv.read("a")
+            expiry = int(kv.new_operation()["RingKV-Operation"].split(".")[2])
+        self.assertGreater(expiry, (50 + 60) * 1e6)
 
     def test_a_count_continues_after_each_part_and_on_an_older_node(self):
         old = problem(400, "INVALID_ARGUMENT", "no", detail='the query: "partial" is not known')

@@ -83,6 +83,12 @@ class Watches(unittest.TestCase):
             kv = RingKv(f"http://127.0.0.1:{silent.getsockname()[1]}")
             self.assertRaisesRegex(RingKvError, "^DEADLINE", kv.watch, "a", timeout=0.2)
 
+    def test_the_pause_that_one_node_asks_for_does_not_keep_it_from_the_next(self):
+        event = (200, STREAM, b'event: put\nid: a\ndata: {"key":"a","value":1}\n\n')
+        refusal = (503, {"Retry-After": "3600"}, b"")
+        with stub(lambda _: refusal) as first, stub(lambda _: event) as url:
+            self.assertEqual(next(RingKv([first, url], timeout=2).watch("a"))["value"], 1)
+
     def test_it_keeps_the_pause_that_a_refusal_asks_for(self):
         for refusal in [
             (200, STREAM, b": OVERLOADED\nretry: 3600000\n\n"),
