@@ -47,7 +47,7 @@ const orders = await kv.defineCollection<Order, typeof indexes>('orders', {
   indexes,
 })
 const confirmations = new WorkQueue<{ customer: string; id: string }>(kv, 'confirmations')
-const emailKey = (email: string) => orderedKey('email', email.toLowerCase())
+const emailKey = (email: string) => orderedKey('customer-email', email.toLowerCase())
 
 /** Creates or changes a profile. An index key, written with it, keeps the address unique. */
 function saveProfile(customer: string, profile: Profile): Promise<void> {
