@@ -721,6 +721,8 @@ export class Client implements AsyncDisposable {
    * reason only if no put can have taken effect.
    * @throws `BATCH_FAILED`, once all puts have ended, if one has failed and `settled` is not set.
    *   `details.results` has the outcome of each, and `cause` is the first error.
+   * @throws `KEY_INVALID` or `INVALID_ARGUMENT` for a malformed entry, even with `settled`. No put
+   *   is sent, and `details.index` is the entry's position.
    */
   batchPut(
     entries: readonly BatchEntry<AnyValueInput>[],

@@ -5,6 +5,7 @@
 import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
+import { truncated } from '../../../base/text.ts'
 import type { ClientCore } from '../client-core.ts'
 import { PUT_KEYS } from '../../../net/wire/operation-table.ts'
 import { KnownKeys } from '../options/known-keys.ts'
@@ -26,6 +27,8 @@ import type { AnyValueInput, ValueInput } from '../../wire/values.ts'
 
 /** Maximum keys per request, which bounds frame size and a node's event loop latency. */
 export const KEYS_PER_REQUEST = 256
+/** The characters of a key that an error message shows. */
+const SHOWN_KEY_LENGTH = 80
 
 /** One put of `batchPut`: a key, a value and the put's own options. */
 export interface BatchEntry<V = ValueInput> extends Omit<
@@ -175,10 +178,16 @@ export async function batchPut(
   const actor = actorField(options)
   // Build all requests before sending any, so that one bad argument cannot leave half a batch
   // written.
-  const puts = entries.map((entry) => {
-    ENTRY_KEYS.require(entry)
-    const key = toKey(entry.key)
-    return { key, put: putRequest(keyspace, key, entry.value, entry, clusterClock) }
+  const puts = entries.map((entry, index) => {
+    try {
+      ENTRY_KEYS.require(entry)
+      const key = toKey(entry.key)
+      return { key, put: putRequest(keyspace, key, entry.value, entry, clusterClock) }
+    } catch (error) {
+      if (!(error instanceof RingKvError)) throw error
+      const message = `entry ${index} of batchPut is not valid, so no put was sent: ${error.message}`
+      throw new RingKvError(error.code, message, { index })
+    }
   })
   const lastOfKey = new Map<Key, Promise<WriteResult>>()
   const writes = puts.map(({ key, put }) => {
@@ -215,10 +224,11 @@ export async function batchPut(
   const failed = results.filter((result) => result instanceof RingKvError)
   const [cause] = failed
   if (returnsErrors || cause === undefined) return results
-  const key = quoted(keyText(puts[results.indexOf(cause)]!.key))
+  const index = results.indexOf(cause)
+  const key = quoted(truncated(keyText(puts[index]!.key), SHOWN_KEY_LENGTH))
   const message =
     `${failed.length} of ${results.length} puts failed, and error.details.results has the outcome ` +
-    `of each; that of ${key} is ${cause.code}: ${cause.message}`
+    `of each; that of entry ${index} with the key ${key} is ${cause.code}: ${cause.message}`
   throw Object.assign(new RingKvError<BatchDetails>('BATCH_FAILED', message, { results }), {
     cause,
   })

@@ -91,6 +91,27 @@ describe('client: a batch in which puts fail', () => {
       }
     })
   }
+
+  it('names a malformed entry, and sends nothing', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    for (const bad of [{ key: '' }, { value: 1.5 }, { value: undefined }, { ttlMs: -1 }, { tl: 1 }])
+      for (const settled of [true, false])
+        await assert.rejects(kv.batchPut([...rows, { ...rows[0], ...bad } as never], { settled }), {
+          code: 'key' in bad ? 'KEY_INVALID' : 'INVALID_ARGUMENT',
+          message: /^entry 3 of batchPut/,
+          details: { index: 3 },
+        })
+    assert.deepEqual(cluster.arrivals, [])
+  })
+
+  it('shows only the start of a long key', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    cluster.behaviour = ({ reject }) => reject('KEY_INVALID')
+    const batch = (await cluster.client()).batchPut([{ key: 'k'.repeat(5_000), value: 1 }])
+    const { error } = await outcomeOf(cluster.time, batch, 1_000)
+    assert.match(error!.message, /entry 0 with the key "k{80}…" is KEY_INVALID/)
+  })
 })
 
 describe('client: a non-strict getMany', () => {
