@@ -2,7 +2,7 @@
 import { invalid } from './errors.ts'
 
 export const UTF8_ADVICE =
-  'save it as UTF-8, or convert it with iconv, as in "iconv -f utf-16 -t utf-8"'
+  'save it as UTF-8, or convert it with iconv, as in "iconv -f windows-1252 -t utf-8" or "iconv -f utf-16 -t utf-8"'
 
 /**
  * Drops a byte order mark, unless `ignoreBOM` is set. Throws `INVALID_ARGUMENT`.

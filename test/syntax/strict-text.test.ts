@@ -22,6 +22,7 @@ describe('input text', () => {
   it('is never taken for UTF-16', () => {
     assert.equal(decodeText(Buffer.of(0x61, 0, 0x62, 0), 'it'), 'a\0b\0')
     assert.throws(() => decodeText(Buffer.from('\ufeffab', 'utf16le'), 'it'), /iconv -f utf-16/)
+    assert.throws(() => decodeText(Buffer.from('grün', 'latin1'), 'it'), /iconv -f windows-1252/)
   })
 
   it('gives the same script with any mark and line ends', () => {
