@@ -19,6 +19,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     'isConflict',
     'isOutcomeUnknown',
     'isLeaseLost',
+    'isRedoFailed',
     'describeConflict',
   ],
   Locks: ['Lock', 'HeldLock', 'Election'],

@@ -174,7 +174,12 @@ export type {
   PendingEdit,
   RedoOptions,
 } from './api/offline/offline-session.ts'
-export type { OfflineKey, ReceiptExpiredDetails } from './api/offline/offline-settle.ts'
+export {
+  isRedoFailed,
+  type OfflineKey,
+  type ReceiptExpiredDetails,
+  type RedoFailedDetails,
+} from './api/offline/offline-settle.ts'
 export {
   describeConflict,
   type Conflict,

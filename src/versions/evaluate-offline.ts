@@ -24,7 +24,9 @@ import { applyPatch } from './json/patch.ts'
 import { keptVersion, mergedVersion, newVersion } from './new-version.ts'
 import { applySplice, digestOf } from './offline-base.ts'
 import type { OfflineWrite } from './offline-write.ts'
+import { editValue } from './operations.ts'
 import { resolveConflict } from './resolve.ts'
+import { listLength, sliceList } from './types/list.ts'
 import { valuesEqual } from './value-codec.ts'
 import type { Value } from './value.ts'
 import { advanceClock, compareDots, counterOf, EMPTY_CLOCK } from './vector-clock.ts'
@@ -130,9 +132,32 @@ function merge(edit: Edit, head: Version): Evaluation {
     fieldOrder: fieldOrderOf(input, missed),
   })
   if (result.kind === 'merged') return merged(result.value)
+  const extended = withAddedElements(edit, head.value)
+  if (extended !== undefined) return merged(extended)
   return result.kind === 'rejected' && result.reason !== 'BASE_GONE'
     ? conflict(edit, result.reason, result.detail)
     : conflict(edit, 'INCOMPATIBLE')
+}
+
+/**
+ * Elements that were only added at the ends of a list clash with no other change, even if equal
+ * elements make the diffs ambiguous. Undefined for other edits, or if the list would be too large.
+ */
+function withAddedElements({ input, offline }: Edit, stored: Value | undefined): Value | undefined {
+  const { value } = input.incoming
+  if (offline.added === undefined || value?.type !== 'list') return undefined
+  const length = listLength(value)
+  const ends = [
+    { op: 'prepend', elements: sliceList(value, 0, offline.added.prepended).value },
+    { op: 'append', elements: sliceList(value, length - offline.added.appended, length).value },
+  ] as const
+  let list = stored
+  for (const end of ends) {
+    const result = editValue(list, end, input.valueByteLimit, input.evaluation)
+    if (result.kind !== 'edited') return undefined
+    list = result.value
+  }
+  return list
 }
 
 // ---- what the rules ask -------------------------------------------------------------------------

@@ -24,6 +24,8 @@ export interface OfflineWrite extends OfflineBase {
   readonly start: (typeof OFFLINE_STARTS)[number]
   /** There are only increments, list edits and patches. */
   readonly relative: boolean
+  /** Set if the edits only added elements at the ends of a list: how many at each. */
+  readonly added?: { readonly prepended: number; readonly appended: number }
   /** The writer's last commit that is in the base and not in the context; 0 = none. */
   readonly ownAt: number
   /** The value of the base had been created by this time; 0 = by that of the context. */

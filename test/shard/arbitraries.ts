@@ -142,6 +142,11 @@ const baseDigest = fc.uint8Array({ minLength: 8, maxLength: 8 }).map((bytes) => 
 const offline = fc.oneof(
   plain(offlineFields),
   plain({ ...offlineFields, baseSplice }),
+  plain({
+    ...offlineFields,
+    baseSplice,
+    added: plain({ prepended: fc.nat(), appended: fc.nat() }),
+  }),
   plain({ ...offlineFields, baseSplice, baseDigest }),
 )
 

@@ -9,12 +9,16 @@ import { patchBytes, readPatchStep, writePatchStep } from './document-codec.ts'
 const RELATIVE = 1
 const HAS_SPLICE = 2
 const HAS_DIGEST = 4
-const FLAGS_ALL = 7
+const HAS_ADDED = 8
+const FLAGS_ALL = 15
 
 export function writeOffline(writer: ByteWriter, offline: OfflineWrite): void {
-  const { edits, baseSplice: splice, baseDigest: digest } = offline
+  const { edits, baseSplice: splice, baseDigest: digest, added } = offline
   writer.u8(
-    (offline.relative ? RELATIVE : 0) | (splice ? HAS_SPLICE : 0) | (digest ? HAS_DIGEST : 0),
+    (offline.relative ? RELATIVE : 0) |
+      (splice ? HAS_SPLICE : 0) |
+      (digest ? HAS_DIGEST : 0) |
+      (added ? HAS_ADDED : 0),
   )
   writer.u8(OFFLINE_STARTS.indexOf(offline.start))
   writer.varint(offline.date).varint(offline.since).varint(offline.ownAt).varint(offline.createdBy)
@@ -25,6 +29,7 @@ export function writeOffline(writer: ByteWriter, offline: OfflineWrite): void {
   if (splice)
     writer.bytes(splice.header).varint(splice.keepStart).bytes(splice.middle).varint(splice.keepEnd)
   if (digest) writer.raw(digest)
+  if (added) writer.varint(added.prepended).varint(added.appended)
 }
 
 /** @throws MalformedBytes */
@@ -44,6 +49,9 @@ export function readOffline(reader: ByteReader): OfflineWrite {
     tests: readList(reader, readPatchStep),
     ...((flags & HAS_SPLICE) !== 0 && { baseSplice: readSplice(reader) }),
     ...((flags & HAS_DIGEST) !== 0 && { baseDigest: reader.raw(DIGEST_BYTES) }),
+    ...((flags & HAS_ADDED) !== 0 && {
+      added: { prepended: reader.varint(), appended: reader.varint() },
+    }),
   }
 }
 

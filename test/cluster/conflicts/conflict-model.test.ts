@@ -37,6 +37,8 @@ interface Edit {
   readonly followsExpiry: boolean
   /** A put that was redone keeps the expiry of the stored value. */
   readonly keepsTtl?: boolean
+  /** That of the deleted document which a put restores. */
+  readonly expiresAt?: number
 }
 
 type Local = Pick<Seen, 'value' | 'expiresAt'>
@@ -172,18 +174,40 @@ class History {
       return
     }
     const session = OfflineSession.import(device.saved, { wallMicros })
-    await session.redo(clients[actor]!, [key])
+    const failure = await session
+      .redo(clients[actor]!, [key])
+      .catch((error: unknown) => (error as { code: string }).code)
     const seen = model.read()
     const { base, edits: open } = this.unstored(device)
     const edits: Edit[] = []
     const isUnchanged = isSame(base.value, seen.value) && base.expiresAt === seen.expiresAt
+    const needsDocument = (edit: Edit | undefined, value: Doc = {}): boolean =>
+      edit?.add !== undefined && !edit.followsExpiry && (value.t ?? value.x) !== undefined
+    // The patches of a document that is gone end with its TTL.
+    const end = open.findIndex(
+      (edit) => edit.followsExpiry || (edit.add === undefined && edit.expiresAt === undefined),
+    )
+    const expiresAt =
+      open[0]?.expiresAt ??
+      (!seen.value && needsDocument(open[0], base.value) ? base.expiresAt : Infinity)
+    const hasEnded = expiresAt <= model.now && (end < 0 || open[end]!.followsExpiry)
+    const fails = hasEnded && end < 0 && open.every((edit) => 'add' in edit)
+    assert.equal(failure, fails ? 'PATCH_FAILED' : undefined)
+    if (fails) {
+      this.devices.delete(actor)
+      return
+    }
     for (const [at, edit] of open.entries()) {
+      if (hasEnded && (end < 0 || at < end)) continue
       const [before, theirs] = [localOf(base, open.slice(0, at)), localOf(seen, edits).value]
       const isNew =
         startOf(base, open.slice(0, at + 1)) !== 'same' || open.slice(0, at).some(isDelete)
       const again = { ...edit, followsExpiry: false }
       if (edit.put && edit.followsExpiry) edits.push({ at: edit.at, followsExpiry: false })
-      if (isUnchanged || !edit.put || !theirs || isNew) edits.push(again)
+      if (!theirs && needsDocument(edit, before.value)) {
+        const { value: put, expiresAt } = localOf(before, [edit])
+        edits.push({ at: edit.at, followsExpiry: false, put, expiresAt })
+      } else if (isUnchanged || !edit.put || !theirs || isNew) edits.push(again)
       else {
         const put = mergeDocs(before.value ?? {}, theirs, edit.put, true)
         edits.push({
@@ -265,9 +289,9 @@ function isDelete(edit: Edit): boolean {
 
 function localOf(base: Local, edits: readonly Edit[]): Local {
   return edits.reduce(
-    ({ value, expiresAt }, { put, add, keepsTtl }) => {
+    ({ value, expiresAt }, { put, add, keepsTtl, expiresAt: own = Infinity }) => {
       if (add !== undefined) return { value: { ...value, n: (value?.n ?? 0) + add }, expiresAt }
-      return { value: put, expiresAt: keepsTtl ? expiresAt : Infinity }
+      return { value: put, expiresAt: keepsTtl ? expiresAt : own }
     },
     { value: base.value, expiresAt: base.value ? base.expiresAt : Infinity },
   )

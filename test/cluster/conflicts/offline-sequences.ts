@@ -246,6 +246,12 @@ export class Run {
       this.sequence.type === 'json' && !edits.steps.has('delete') && !edits.followsExpiry
     if (edits.overwrite !== '' && !isMerged)
       for (const tag of this.tagsOf(stored?.value)) edits.removed.add(tag)
+    // The patch of a deleted document becomes a put of all of it, with its TTL.
+    const restores = isMerged && edits.overwrite === '' && stored === undefined
+    if (restores && this.isBrief(this.fetched)) {
+      edits.overwrite = 'put with TTL'
+      edits.steps.add(edits.overwrite)
+    }
     edits.hasWaited.clear()
     this.hasRead()
     return true

@@ -252,6 +252,7 @@ describe('a receipt', () => {
       changed({ date: 0 }),
       changed({ start: 2 }),
       changed({ start: 3 }),
+      changed({ appended: 100 }),
       changed({ baseSplice: { ...splice, keepEnd: 100 } }),
       changed({ baseSplice: { ...splice, middle: Buffer.from('x') } }),
       changed({ baseDigest: Buffer.alloc(7) }),

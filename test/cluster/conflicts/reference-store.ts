@@ -109,8 +109,15 @@ export class ReferenceKey {
     const keepsTtl = start === 'same' && write.expiresAt === base.expiresAt
     const inherits = keepsTtl && current !== undefined && (isBase || !replaces)
     const expiresAt = inherits ? theirExpiry : write.expiresAt
+    // A put whose expiry has passed counts as a delete.
     const store = (outcome: Outcome, result: Doc | undefined, madeAt: number): Outcome =>
-      this.store(outcome, result, expiresAt, madeAt, start !== 'same')
+      this.store(
+        outcome,
+        expiresAt > this.now ? result : undefined,
+        expiresAt,
+        madeAt,
+        start !== 'same',
+      )
     const hasStayedEmpty = this.versions.slice(base.count).every((it) => !it.value && it.followsGap)
     if (isBase && (count === base.count || (!before && hasStayedEmpty)))
       return store('APPLIED', value, editedAt)

@@ -3,6 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const SESSION = { tests: ['test/cluster/conflicts/offline-session.test.ts'] }
 const MERGES = { tests: ['test/cluster/conflicts/offline-merges.test.ts'] }
+const REDO = { tests: ['test/cluster/conflicts/offline-redo.test.ts'] }
 const OLDER = { tests: ['test/cluster/conflicts/offline-older-exports.test.ts'] }
 const ACTUAL = { tests: ['test/cluster/conflicts/actual-deletions.test.ts'] }
 
@@ -130,6 +131,30 @@ export const OFFLINE: MutantGroup = {
       caughtBy: MERGES,
     },
     {
+      name: 'redo-keeps-indexes',
+      rule: 'a patch that is redone follows its array elements',
+      where: 'src/client/api/offline/offline-indexes.ts',
+      find: 'found[depth] = String(index)',
+      put: 'found[depth] = name',
+      caughtBy: REDO,
+    },
+    {
+      name: 'test-holds-for-other-element',
+      rule: 'a commit tests the element that the patch has tested',
+      where: 'src/client/api/offline/offline-patches.ts',
+      find: '[...identityTests(test, root!), test]',
+      put: '[test]',
+      caughtBy: REDO,
+    },
+    {
+      name: 'redo-leaves-fragment',
+      rule: 'a patch that is redone restores all of a deleted document',
+      where: 'src/client/api/offline/offline-redo.ts',
+      find: "edit.op !== 'put' && !restores",
+      put: "edit.op !== 'put'",
+      caughtBy: REDO,
+    },
+    {
       name: 'redo-revives-expired-put',
       rule: 'redo drops a put whose TTL has passed',
       where: 'src/client/api/offline/offline-redo.ts',
@@ -173,8 +198,8 @@ export const OFFLINE: MutantGroup = {
       name: 'offline-tests-not-sent',
       rule: 'a commit sends the tests of its patches',
       where: 'src/client/api/offline/offline-commit.ts',
-      find: 'const tests = testsOf(state)',
-      put: 'const tests = testsOf(state).slice(0, 0)',
+      find: 'const tests = commitTestsOf(state)',
+      put: 'const tests = commitTestsOf(state).slice(0, 0)',
       caughtBy: MERGES,
     },
     {

@@ -345,7 +345,10 @@ class Device {
   private async commitCopy(text: string): Promise<void> {
     const copy = OfflineSession.import(text, this.options)
     await this.attempt('commit a copy', async ({ client }) => {
-      const results = await copy.commit(client, { keys: COUNTED, timeoutMs: 2_000 })
+      const results = await copy.commit(client, {
+        keys: pendingAmong(copy, COUNTED),
+        timeoutMs: 2_000,
+      })
       return `${results.length} keys`
     })
   }
@@ -358,7 +361,7 @@ class Device {
       const wasInDoubt = session.pending.some(({ inDoubt }) => inDoubt)
       const committing = session.commit(clientProcess.client, {
         timeoutMs,
-        ...(some && { keys: some }),
+        ...(some && { keys: pendingAmong(session, some) }),
       })
       if (this.random.float() < 0.2) {
         this.count(`${this.name}-${++this.edits}`)
@@ -447,4 +450,9 @@ class Device {
 
 function ignoreConflict(error: unknown): void {
   if (!isConflict(error)) throw error
+}
+
+/** A session refuses the keys that it has not fetched yet. */
+function pendingAmong(session: OfflineSession, keys: readonly string[]): string[] {
+  return keys.filter((key) => session.pending.some((edit) => edit.key === key))
 }

@@ -34,7 +34,7 @@ import {
 } from './offline-log.ts'
 import { hasOlderEdits } from './offline-older-exports.ts'
 import { findOrders, type FoundOrder } from './offline-order.ts'
-import { testsOf, withCounters } from './offline-patches.ts'
+import { commitTestsOf, withCounters } from './offline-patches.ts'
 import { readStoredRules } from './offline-rules.ts'
 import { hasOutlivedReceipts, readEvidence, receiptExpired, sinceOf } from './offline-settle.ts'
 
@@ -233,7 +233,7 @@ function writeOf(
   const { keyspace, key, base, log, local, options } = state
   const { value, expiry } = local
   const start = startOf(base, log)
-  const tests = testsOf(state)
+  const tests = commitTestsOf(state)
   // The store would lower a future date to its own time, which is after the session's next edit.
   const date = Math.min(log.at(-1)!.date, startedAt)
   const offline = {
@@ -242,6 +242,7 @@ function writeOf(
     since: sinceOf(state),
     start: STARTS[start],
     relative: !log.some(isOverwrite),
+    ...addedAtEnds(state),
     ownAt: base.ownAt,
     createdBy: base.createdBy,
     tests: tests.length > 0 ? formatPatch(tests.slice(0, PATCH_STEPS_MAX)) : '',
@@ -269,6 +270,16 @@ function writeOf(
   }
   const examinedAt = order?.timestamp ?? null
   return { ...put, merge: documentRules, [OFFLINE_FIELDS]: { offline, editTimes, examinedAt } }
+}
+
+/** Equal elements can hide from a diff where they were added, so the write says it. */
+function addedAtEnds({ log }: KeyState): { prepended: number; appended: number } | undefined {
+  const counts = { prepend: 0, append: 0 }
+  for (const edit of log) {
+    if ((edit.op !== 'prepend' && edit.op !== 'append') || edit.followsExpiry) return undefined
+    if (!edit.older?.isInBase) counts[edit.op] += edit.elements.length
+  }
+  return { prepended: counts.prepend, appended: counts.append }
 }
 
 function baseOf({ base, local }: KeyState, isContinued: boolean): OfflineBase {

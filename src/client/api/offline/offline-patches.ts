@@ -3,6 +3,7 @@
  * which a merge cannot tell that a field was incremented, or that a `test` held.
  */
 import { coversPointer } from '../../../model/rule-order.ts'
+import { ID } from '../../../versions/json/merge-arrays.ts'
 import { JsonNode } from '../../../versions/json/node.ts'
 import type { PatchStep } from '../../../versions/json/patch-steps.ts'
 import { applyPatch } from '../../../versions/json/patch.ts'
@@ -10,17 +11,42 @@ import { parseRules, RULES_MAX } from '../../../versions/json/rules.ts'
 import { fromUtf8, integerOf, pointerOf } from '../../../versions/json/text.ts'
 import type { Value } from '../../../versions/value.ts'
 import type { MergeRules } from '../options/options.ts'
-import { startOf, type KeyState } from './offline-log.ts'
+import { identityTests } from './offline-indexes.ts'
+import { startOf, type KeyState, type Operation } from './offline-log.ts'
 
 /** The `test` steps that held for the base, and so must hold for the stored document. */
 export function testsOf(state: KeyState): PatchStep[] {
   const { value } = state.base
   if (value?.type !== 'json') return []
-  const tests = stepsOf(state).filter(({ op }) => op === 'test')
-  const distinct = new Map(tests.map((test) => [JSON.stringify(test), test]))
-  return [...distinct.values()].filter(
-    (test) => applyPatch(value.value, [test], Infinity).kind === 'edited',
-  )
+  const tests = distinct(stepsOf(state).filter(({ op }) => op === 'test'))
+  return tests.filter((test) => applyPatch(value.value, [test], Infinity).kind === 'edited')
+}
+
+/** The tests for a commit, which must not hold for another element that has taken an index. */
+export function commitTestsOf(state: KeyState): PatchStep[] {
+  const root = rootOf(state.base.value)
+  return distinct(testsOf(state).flatMap((test) => [...identityTests(test, root!), test]))
+}
+
+/**
+ * Whether `edit` is a patch that would leave a fragment without `document`, the value that it was
+ * made for. Increments of a document that holds only counts start from 0, like those of an integer:
+ * whoever has deleted the counts may have added them up.
+ */
+export function needsDocument(edit: Operation, document: Value | undefined): boolean {
+  const root = rootOf(document)
+  if (root === undefined || (edit.op !== 'patch' && edit.op !== 'mergePatch')) return false
+  const onlyCounts = edit.op === 'patch' && edit.steps.every(({ op }) => op === 'increment')
+  return !onlyCounts || !holdsOnlyCounts(root)
+}
+
+function holdsOnlyCounts(node: JsonNode): boolean {
+  if (!node.isObject) return integerOf(node.text) !== undefined
+  return [...node.members()].every(([name, member]) => name !== ID && holdsOnlyCounts(member))
+}
+
+function distinct(steps: readonly PatchStep[]): PatchStep[] {
+  return [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()]
 }
 
 /**

@@ -3,7 +3,9 @@
  *
  * | the edit | becomes |
  * | --- | --- |
- * | an increment, list edit, patch or delete | itself |
+ * | an increment, list edit or delete | itself |
+ * | a patch | itself, with the indexes that its elements now have (offline-indexes.ts) |
+ * | a patch that `needsDocument`, which is gone | a put of the whole document, with its TTL |
  * | a put | a put of its merge with the stored value, in which it wins what clashes |
  * | a put after a delete or an assumed expiry | itself, because it has not changed a value |
  * | a put whose TTL has passed | nothing, like the edits that expired with it |
@@ -19,6 +21,7 @@ import { mergeValues } from '../../../versions/merge.ts'
 import type { Value } from '../../../versions/value.ts'
 import { edited } from '../transactions/overlay.ts'
 import { withMyElements } from './offline-elements.ts'
+import { withStoredIndexes } from './offline-indexes.ts'
 import {
   after,
   appended,
@@ -34,7 +37,7 @@ import {
   type KeyState,
   type LoggedEdit,
 } from './offline-log.ts'
-import { testsOf } from './offline-patches.ts'
+import { needsDocument, testsOf } from './offline-patches.ts'
 import type { RedoRules } from './offline-rules.ts'
 
 /**
@@ -50,18 +53,21 @@ export function redone(
   const { key, base } = state
   if (state.log.length === 0) return unedited(state, head)
   const log = state.log.map((edit) => ({ ...edit, since: now }))
-  const dropped = expiredCount(log, now)
+  const isDocumentGone = head.value === undefined && needsDocument(log[0]!, base.value)
+  const dropped = expiredCount(log, isDocumentGone ? base.expiry : 0, now)
   // A put that has expired ends only the version that it has seen, and not an equal one.
   const mayStay = dropped < log.length || head.timestamp === Math.max(base.timestamp, base.ownAt)
   const isUnchanged = mayStay && !base.digest && isSameValue(base.value, head.value)
   if (isUnchanged && base.expiry === head.expiry && startOf(base, log) !== 'expired')
     return { ...state, base: head, log }
-  const steps = testsOf(state)
+  const paths = given.rules.flatMap((rules) => parseRules(Object.entries(rules)))
+  const steps = withStoredIndexes(key, testsOf(state), { value: base.value }, head.value, paths)
   if (steps.length > 0) edited(keyText(key), head.value, { op: 'patch', steps })
 
-  if (dropped === log.length) return unedited(state, head)
   const lastOverwrite = log.findLastIndex(isOverwrite)
-  const paths = given.rules.flatMap((rules) => parseRules(Object.entries(rules)))
+  if (dropped === log.length && lastOverwrite < 0)
+    throw new RingKvError('PATCH_FAILED', `key "${keyText(key)}": the patched document has expired`)
+  if (dropped === log.length) return unedited(state, head)
   const inDoubt = Math.max(0, state.inDoubt - dropped)
   let next: KeyState = { ...state, base: head, local: head, log: [], inDoubt }
   let contents = replay(key, base, log.slice(0, dropped))
@@ -78,9 +84,15 @@ export function redone(
       const { writer, sequence, date } = edit
       next = appended(next, { op: 'delete', writer, sequence, date, since: now, older })
     }
-    if (edit.op !== 'put' && (edit.digest === undefined || next.local.digest === undefined)) {
+    const seen = logged.followsExpiry ? { value: undefined } : before
+    const restores = next.local.value === undefined && needsDocument(edit, seen.value)
+    const isReplayed = edit.op !== 'put' && !restores
+    if (isReplayed && (edit.digest === undefined || next.local.digest === undefined)) {
       try {
-        next = appended(next, { ...edit, digest: undefined })
+        const moved = edit.op === 'patch' && {
+          steps: withStoredIndexes(key, edit.steps, seen, next.local.value, paths),
+        }
+        next = appended(next, { ...edit, ...moved, digest: undefined })
         continue
       } catch (error) {
         // An edit that a put or delete has replaced must not block it, and goes on as a put.
@@ -95,7 +107,7 @@ export function redone(
     const theirs = next.local.value
     const put = withValue(edit, mine)
     if (isNewValue || theirs === undefined) {
-      next = appended(next, put)
+      next = appended(next, restores ? { ...put, expiry: contents.expiry } : put)
       continue
     }
     const value = mergedPut(state, before, theirs, mine, { text: given.text, paths })
@@ -108,9 +120,9 @@ export function redone(
   return next
 }
 
-/** The number of leading edits that have ended with the TTL of one of their puts. */
-function expiredCount(log: readonly LoggedEdit[], now: number): number {
-  let [count, expiry] = [0, 0]
+/** The number of leading edits that have ended with `firstExpiry`, or the TTL of a put. */
+function expiredCount(log: readonly LoggedEdit[], firstExpiry: number, now: number): number {
+  let [count, expiry] = [0, firstExpiry]
   for (const [at, edit] of log.entries()) {
     if (edit.followsExpiry && expiry > 0) count = at
     if (edit.followsExpiry || edit.op === 'delete') expiry = 0

@@ -34,14 +34,14 @@ export interface RedoRules {
   readonly rules: readonly MergeRules[]
 }
 
-/** The rules for each key whose log has a put, by `idOf`. */
+/** The rules for each key whose log has a put or patch, by `idOf`. */
 export async function readRedoRules(
   call: Call,
   states: readonly KeyState[],
 ): Promise<Map<string, RedoRules>> {
-  const withPuts = states.filter(({ log }) => log.some(({ op }) => op === 'put'))
-  const stored = await readStoredRules(call, withPuts)
-  const found = withPuts.map(async (state, at) => {
+  const ruled = states.filter(({ log }) => log.some(({ op }) => op === 'put' || op === 'patch'))
+  const stored = await readStoredRules(call, ruled)
+  const found = ruled.map(async (state, at) => {
     const { options, tried, local } = state
     const given = options.onConflict ?? tried?.onConflict
     const policy =

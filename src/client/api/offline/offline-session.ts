@@ -295,10 +295,11 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   /**
    * Discards the pending edits of these keys without a connection, and continues from the values
    * before them. An edit that is `inDoubt` may be stored all the same.
+   * @throws `INVALID_ARGUMENT` for a key that the session does not have; nothing is discarded.
    */
   discard(keys: OfflineKeys, options: KeyspaceOption = {}): void {
     LOCAL_KEYS.require(options)
-    for (const name of this.namesOf(keys, options)) {
+    for (const name of this.known(this.namesOf(keys, options))) {
       const base = this.keys.get(idOf(name))?.base ?? NO_BASE
       const isKnown = base.context.length > 0 || base.ownAt > 0
       if (isKnown && base.digest === undefined) this.keys.set(idOf(name), unedited(name, base))
@@ -308,10 +309,12 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
 
   /**
    * Replays the pending edits of these keys on their stored versions, except those that are stored
-   * already. Increments, list edits, patches and deletes apply to the stored value. A put is merged
-   * with it, and wins only where both have changed; if its TTL has passed, it is dropped. Review
+   * already. Increments, list edits, patches and deletes apply to the stored value. A patch follows
+   * its array elements to their new indexes, and restores a deleted document as a whole. A put is
+   * merged, and wins only where both have changed; if its TTL has passed, it is dropped. Review
    * the result before committing. A key that fails is left unchanged, and the others are redone.
    * @throws `TYPE_MISMATCH`, `OVERFLOW` or `PATCH_FAILED` if an edit no longer applies.
+   *   `details.keys` lists all such keys (see `isRedoFailed`), for `takeTheirs`.
    * @throws `RECEIPT_EXPIRED` as `commit` does.
    */
   async redo(kv: Client, keys: OfflineKeys, options: RedoOptions = {}): Promise<void> {
@@ -331,6 +334,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
       readRedoRules(call, states),
     ])
     const unknown: KeyState[] = []
+    const failed: OfflineKey[] = []
     let failure: RingKvError | undefined
     for (const name of names) {
       const id = idOf(name)
@@ -344,10 +348,12 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
       } catch (error) {
         if (!(error instanceof RingKvError)) throw error
         failure ??= error
+        failed.push(offlineKey(state))
       }
     }
     if (unknown.length > 0) throw receiptExpired(unknown)
-    if (failure !== undefined) throw failure
+    if (failure !== undefined)
+      throw new RingKvError(failure.code, failure.message, { keys: failed })
   }
 
   /**
@@ -487,6 +493,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * @throws `TXN_TOO_LARGE` beyond the limits of a transaction. Commit some `keys` at a time.
    * @throws `RECEIPT_EXPIRED` if the store can no longer tell whether it has an edit; nothing is
    *   written. `details.keys` lists such keys. Call `takeTheirs`, or `redo` with `force`.
+   * @throws `INVALID_ARGUMENT` if the session has neither fetched nor edited one of `keys`.
    * @throws `UNIMPLEMENTED` below cluster version 15.
    */
   async commit(kv: Client, options: OfflineCommitOptions = {}): Promise<readonly OfflineResult[]> {
@@ -496,7 +503,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     if (keys === undefined && options.keyspace !== undefined)
       throw invalid('the option keyspace of commit is that of its keys: pass keys too, or omit it')
     this.checkActor(kv)
-    const names = this.namesFor(kv, keys === undefined ? [] : keys, options)
+    const names = this.known(this.namesFor(kv, keys === undefined ? [] : keys, options))
     return this.turns.run(kv.core, options, async (left) => {
       const states = this.edited(keys === undefined ? this.keys.keys() : names.map(idOf))
       if (states.some((state) => state.options.lacksKeyspace)) this.checkKeyspace(kv)
@@ -637,6 +644,16 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     kv.core.checkCluster('the offline session', this.clusterId, REBIND_ADVICE)
     this.clusterId ??= kv.core.dispatcher.clusterId
     return names
+  }
+
+  /** A misspelled key or keyspace must not pass for a key without edits. */
+  private known(names: KeyName[]): KeyName[] {
+    const name = names.find((each) => !this.keys.has(idOf(each)))
+    if (name === undefined) return names
+    throw invalid(
+      `the offline session has no key "${keyText(name.key)}" in keyspace ${quoted(name.keyspace)}: ` +
+        'pass keys that it has fetched or edited, such as those of session.pending',
+    )
   }
 
   /** Each key once. */

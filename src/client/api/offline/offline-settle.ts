@@ -1,5 +1,5 @@
 /** Finds out which edits of a session an earlier commit has stored, and settles them. */
-import { rejectionError, type RingKvError } from '../../../base/errors.ts'
+import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyString, keyText } from '../../../base/ids.ts'
 import { RECEIPT_LIFETIME_MICROS } from '../../../model/receipts.ts'
 import { readReceipts, readVersions, type Call } from './offline-fetch.ts'
@@ -20,6 +20,23 @@ export interface OfflineKey {
 export interface ReceiptExpiredDetails {
   /** The keys with edits that an earlier commit may or may not have stored. */
   readonly keys: readonly OfflineKey[]
+}
+
+/** `details` of an error of `redo` for edits that no longer apply. */
+export interface RedoFailedDetails {
+  /** The keys with such edits. The error's code and message are those of the first. */
+  readonly keys: readonly OfflineKey[]
+}
+
+/** Other errors list keys too. `INVALID_ARGUMENT` is for a document that would be too deep. */
+const EDIT_FAILURES = ['PATCH_FAILED', 'TYPE_MISMATCH', 'OVERFLOW', 'INVALID_ARGUMENT']
+
+/** Whether `redo` threw `error` because the edits of `error.details.keys` no longer apply. */
+export function isRedoFailed(
+  error: unknown,
+): error is RingKvError<RedoFailedDetails> & { readonly details: RedoFailedDetails } {
+  if (!(error instanceof RingKvError) || !EDIT_FAILURES.includes(error.code)) return false
+  return Array.isArray((error.details as Partial<RedoFailedDetails> | undefined)?.keys)
 }
 
 /** What the store knows about the log of one key. */

@@ -9,7 +9,12 @@ import { bytesOf } from '../../../net/wire/request-context.ts'
 import type { OperationOf, TransactOperation } from '../../../shard/messages/command.ts'
 import { parsePatch, type PatchStep } from '../../../versions/json/patch-steps.ts'
 import { applySplice, DIGEST_BYTES, type OfflineBase } from '../../../versions/offline-base.ts'
-import { OFFLINE_STARTS, type EditRange } from '../../../versions/offline-write.ts'
+import {
+  OFFLINE_STARTS,
+  type EditRange,
+  type OfflineWrite,
+} from '../../../versions/offline-write.ts'
+import { listLength } from '../../../versions/types/list.ts'
 import { isWellFormedValue } from '../../../versions/value-codec.ts'
 import type { Value } from '../../../versions/value.ts'
 import type { VersionedContext } from './list-codec.ts'
@@ -29,7 +34,8 @@ export function withOffline<Write extends OperationOf<'put' | 'delete'>>(
   const date = request.date ?? 0
   if (date === 0) throw invalid('an offline write needs a date')
   const start = OFFLINE_STARTS[request.start ?? 0]
-  const base = decodeBase(request, write.op === 'put' ? write.value : undefined)
+  const value = write.op === 'put' ? write.value : undefined
+  const base = decodeBase(request, value)
   const offline = {
     edits: decodeEdits(request.edits ?? []),
     date,
@@ -40,6 +46,7 @@ export function withOffline<Write extends OperationOf<'put' | 'delete'>>(
     createdBy: request.createdBy ?? 0,
     tests: request.tests ? decodeTests(request.tests, limits.transactionBytes) : [],
     ...base,
+    ...decodeAdded(request, value),
   }
   const decoded = { ...write, offline }
   checkOfflineWrites([decoded])
@@ -108,6 +115,17 @@ function decodeBase(
     throw invalid(`the base of an offline write is not a value: ${error.message}`)
   }
   return baseDigest?.length ? { baseSplice, baseDigest } : { baseSplice }
+}
+
+function decodeAdded(
+  request: wire.OfflineWrite.$Properties,
+  value: Value | undefined,
+): Pick<OfflineWrite, 'added'> {
+  const added = { prepended: request.prepended ?? 0, appended: request.appended ?? 0 }
+  const count = added.prepended + added.appended
+  if (count === 0) return {}
+  if (value?.type === 'list' && count <= listLength(value)) return { added }
+  throw invalid(`an offline write that adds ${count} elements must put a list that has them`)
 }
 
 function decodeTests(text: string, bytesMax: number): PatchStep[] {

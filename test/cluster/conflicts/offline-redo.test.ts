@@ -1,0 +1,237 @@
+/** Offline patches and appends that meet the changes of another writer. */
+import assert from 'node:assert/strict'
+import { SeededRandom } from '../../../src/base/random.ts'
+import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
+import { isRedoFailed, RingKvError } from '../../../src/client/index.ts'
+import { RigCluster } from '../rig/rig-cluster.ts'
+import { RigSdk } from '../rig/rig-sdk.ts'
+
+describe('offline edits after the changes of another writer', () => {
+  let cluster: RigCluster
+  let sdk: RigSdk
+  let office: Client
+  let van: Client
+  let key: string
+  let serial = 0
+
+  const run = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
+  const wallMicros = (): number => cluster.time.nowMs * 1000
+  const stored = async () => (await run(office.get(key)))?.value
+  const restarted = (session: OfflineSession) =>
+    OfflineSession.import(session.export(), { wallMicros })
+  const increment = (path: string) => ({ op: 'increment', path, value: 5 }) as const
+
+  async function fetched(value, options = {}): Promise<OfflineSession> {
+    key = `key-${++serial}`
+    await run(office.put(key, value, options))
+    const session = van.offlineSession({ wallMicros })
+    await run(session.fetch(van, [key]))
+    return session
+  }
+
+  async function redoAfterConflict(session: OfflineSession): Promise<void> {
+    await run(session.redo(van, await sdk.conflictsOf(session.commit(van))))
+    await run(restarted(session).commit(van))
+  }
+
+  before(async () => {
+    cluster = await RigCluster.started({ nodes: 1, settings: { initialShards: 1 } })
+    sdk = new RigSdk(cluster)
+    office = await sdk.connect('office')
+    van = await sdk.connect('van')
+  })
+  afterEach(() => cluster.assertHealthy())
+
+  for (const [name, merge] of [['id'], ['sku', { '/parts': 'key:sku' }]] as const) {
+    it(`redoes each step on the element with the same ${name}`, async () => {
+      const random = new SeededRandom(3)
+      const part = (id: string) => ({ [name]: id, q: 1 })
+      for (let trial = 0; trial < 25; trial++) {
+        const parts = Array.from('abcde').map(part)
+        const session = await fetched({ state: 'new', parts })
+        const theirs = [...parts, part('y'), part('z')]
+          .map((each) => ({ order: random.float(), each: { ...each, q: random.integer(1, 3) } }))
+          .sort((one, other) => one.order - other.order)
+          .map(({ each }) => each)
+        await run(office.put(key, { state: 'hold', parts: theirs }))
+        const expected = new Map(theirs.map((each) => [each[name], each.q]))
+        const seen = Array.from('abcde')
+        const steps = Array.from({ length: 4 }, (_, count) => {
+          const [at, to] = [random.integer(0, seen.length - 1), random.integer(0, seen.length - 1)]
+          const [id, path, kind] = [seen[at]!, `/parts/${at}`, random.integer(0, 3)]
+          if (kind === 0) {
+            expected.set(id, expected.get(id)! + 5)
+            return increment(`${path}/q`)
+          }
+          if (kind === 1) {
+            expected.set(`new${count}`, 1)
+            seen.splice(at, 0, `new${count}`)
+            return { op: 'add', path, value: part(`new${count}`) } as const
+          }
+          seen.splice(at, 1)
+          if (kind === 2) expected.delete(id)
+          else seen.splice(to, 0, id)
+          return kind === 2
+            ? ({ op: 'remove', path } as const)
+            : ({ op: 'move', from: path, path: `/parts/${to}` } as const)
+        })
+        session.patch(key, steps.slice(0, 3), { ...(merge && { merge }) })
+        session.patch(key, [steps[3]!, { op: 'replace', path: '/state', value: 'done' }])
+        await redoAfterConflict(session)
+        const result = (await stored()) as { parts: typeof parts }
+        assert.deepEqual(new Map(result.parts.map((each) => [each[name], each.q])), expected)
+      }
+    })
+  }
+
+  const remove = { op: 'remove', path: '/a/1' } as const
+  const insert = { op: 'add', path: '/a/1', value: 'm' } as const
+  const [one, two, three] = [{ q: 1 }, { q: 2 }, { q: 3 }]
+  for (const [name, base, theirs, step, result] of [
+    ['a moved string', ['x', 'y'], ['y', 'z', 'x'], remove, ['z', 'x']],
+    ['a removed string', ['x', 'y', 'z'], ['x', 'z'], remove],
+    ['a repeated string', ['x', 'x'], ['z', 'x', 'x'], remove, ['z', 'x']],
+    ['one of fewer equal strings', ['x', 'x', 'x'], ['x', 'x'], remove],
+    ['a removed id', [{ id: 1 }, { id: 2 }], [{ id: 1 }, { id: 3 }], increment('/a/1/q')],
+    [
+      'a shifted object',
+      [one, two],
+      [three, one, two],
+      increment('/a/1/q'),
+      [three, one, { q: 7 }],
+    ],
+    ['an edited object', [one, two], [two, three], increment('/a/1/q')],
+    ['a count', [0, 0, 0], [0, 1, 0], increment('/a/1'), [0, 6, 0]],
+    ['a replaced number', [10, 20], [10, 30], remove],
+    ['a nested array', [[1], [2, 3]], [[0], [1], [2, 3]], increment('/a/1/1'), [[0], [1], [2, 8]]],
+    ['an array that became an object', ['x', 'y'], { 1: 'z' }, remove],
+    ['a member with a numeric name', { 1: 1 }, { 0: 0, 1: 2 }, increment('/a/1'), { 0: 0, 1: 7 }],
+    ['a position', ['x', 'y'], ['z', 'x', 'y'], insert, ['z', 'x', 'm', 'y']],
+    ['a position without its neighbors', ['x', 'y'], ['t', 'u'], insert],
+  ] as const) {
+    it(`${result ? 'redoes' : 'fails to redo'} a patch of ${name}`, async () => {
+      const session = await fetched({ a: base, state: 'new' })
+      session.patch(key, [step, { op: 'replace', path: '/state', value: 'done' }])
+      await run(office.put(key, { a: theirs, state: 'hold' }))
+      if (result === undefined) {
+        assert.equal((await sdk.errorOf(session.redo(van, [key]))).code, 'PATCH_FAILED')
+        return
+      }
+      await redoAfterConflict(session)
+      assert.deepEqual(await stored(), { a: result, state: 'done' })
+    })
+  }
+
+  for (const state of ['open', 'closed']) {
+    it(`holds a test to its own element, which is ${state}`, async () => {
+      const lot = (id: string) => ({ id, state: 'open' })
+      const session = await fetched({ lots: [lot('a'), lot('b')] })
+      const test = { op: 'test', path: '/lots/1/state', value: 'open' } as const
+      session.patch(key, [test, increment('/lots/1/bid')])
+      await run(office.put(key, { lots: [lot('z'), lot('a'), { id: 'b', state }] }))
+      assert.equal((await sdk.conflictsOf(session.commit(van)))[0]!.reason, 'TEST_FAILED')
+      if (state === 'closed') {
+        assert(isRedoFailed(await sdk.errorOf(session.redo(van, [key]))))
+        return
+      }
+      await redoAfterConflict(session)
+      assert.deepEqual(await stored(), { lots: [lot('z'), lot('a'), { ...lot('b'), bid: 5 }] })
+    })
+  }
+
+  it('names every key that it cannot redo, so that the others can be committed', async () => {
+    const session = await fetched(0n)
+    const failing = ['tested', 'replaced', 'retyped']
+    for (const name of failing) await run(office.put(name, { a: 1 }))
+    await run(session.fetch(van, failing))
+    session.increment(key)
+    session.patch('tested', [{ op: 'test', path: '/a', value: 1 }, increment('/b')])
+    session.patch('replaced', [{ op: 'replace', path: '/a', value: 2 }])
+    session.mergePatch('retyped', { a: 2 })
+    for (const name of failing) await run(office.put(name, name === 'retyped' ? 'text' : {}))
+    const error = await sdk.errorOf(session.redo(van, await sdk.conflictsOf(session.commit(van))))
+    assert(isRedoFailed(error))
+    assert.deepEqual(error.details.keys.map((each) => each.key).sort(), failing.sort())
+    await run(session.takeTheirs(van, error.details.keys).then(() => session.commit(van)))
+    assert.deepEqual([await stored(), session.pending], [1n, []])
+    // These list keys too, but their edits must not be given up.
+    for (const code of ['OUTCOME_UNKNOWN', 'RECEIPT_EXPIRED'] as const)
+      assert(!isRedoFailed(new RingKvError(code, '', error.details)))
+  })
+
+  for (const ttlMs of [undefined, 60_000]) {
+    it(`restores all of a deleted document ${ttlMs ? 'with' : 'without'} a TTL`, async () => {
+      const session = await fetched({ state: 'new', hours: 1, site: 'x' }, { ttlMs })
+      const { expiry } = (await run(office.get(key)))!
+      session.mergePatch(key, { state: 'done' })
+      session.patch(key, [increment('/hours')])
+      await run(office.delete(key))
+      await redoAfterConflict(session)
+      const entry = (await run(office.get(key)))!
+      assert.deepEqual(
+        [entry.value, entry.expiry],
+        [{ state: 'done', hours: 6, site: 'x' }, expiry],
+      )
+    })
+  }
+
+  for (const [name, base, result] of [
+    ['does not count the deleted counts of a document again', { a: 1, b: { c: 2 } }, { a: 5 }],
+    ['restores a deleted record that it increments', { a: 1, id: 2 }, { a: 6, id: 2 }],
+  ] as const) {
+    it(name, async () => {
+      const session = await fetched(base)
+      session.patch(key, [increment('/a')])
+      await run(office.delete(key))
+      await redoAfterConflict(session)
+      assert.deepEqual(await stored(), result)
+    })
+  }
+
+  it('fails to restore a document that has expired', async () => {
+    const session = await fetched({ state: 'new', site: 'x' }, { ttlMs: 500 })
+    session.mergePatch(key, { state: 'done' })
+    await cluster.time.pass(1_000)
+    const error = await sdk.errorOf(session.redo(van, await sdk.conflictsOf(session.commit(van))))
+    assert(isRedoFailed(error))
+    assert.match(error.message, /has expired/)
+  })
+
+  it('merges additions at the ends of a list with any change, whatever is equal', async () => {
+    const random = new SeededRandom(5)
+    const some = (least: number) =>
+      Array.from({ length: random.integer(least, 4) }, () => 'kkx'[random.integer(0, 2)]!)
+    for (let trial = 0; trial < 60; trial++) {
+      const session = await fetched(some(1))
+      const [front, back, theirs] = [trial % 2 ? some(1) : [], some(1), some(1)]
+      if (front.length > 0) session.listPrepend(key, front)
+      session.listAppend(key, back)
+      await run(office.put(key, theirs))
+      await run(session.commit(van))
+      assert.deepEqual(((await stored()) as string[]).sort(), [front, theirs, back].flat().sort())
+    }
+  })
+
+  it('appends to a queue after a crash in a commit', async () => {
+    const session = await fetched([])
+    session.listAppend(key, ['ok'])
+    const copy = restarted(session)
+    await cluster.time.pass(100)
+    await run(office.listAppend(key, ['t']).then(() => session.commit(van)))
+    await run(office.listAppend(key, ['u']))
+    copy.listAppend(key, ['ok', 'n'])
+    await run(copy.commit(van))
+    assert.deepEqual(await stored(), ['t', 'ok', 'u', 'ok', 'n'])
+  })
+
+  it('refuses to discard or commit a key that the session does not have', async () => {
+    const session = await fetched(0n)
+    session.increment(key)
+    for (const [keys, options] of [[[key, 'typo']], [[key], { keyspace: 'other' }]] as const) {
+      const refusal = { code: 'INVALID_ARGUMENT', message: /has no key/ }
+      assert.throws(() => session.discard(keys, options), refusal)
+      await assert.rejects(session.commit(van, { keys, ...options }), refusal)
+    }
+    assert.deepEqual([session.get(key), await stored()], [1n, 0n])
+  })
+})
