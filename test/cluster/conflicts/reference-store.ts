@@ -144,7 +144,7 @@ export class ReferenceKey {
     madeAt: number,
     isNew: boolean,
   ): Outcome {
-    const followsGap = isNew || this.read().value === undefined
+    const followsGap = (isNew && value !== undefined) || this.read().value === undefined
     this.versions.push({ value, expiresAt: value ? expiresAt : Infinity, madeAt, followsGap })
     return outcome
   }
