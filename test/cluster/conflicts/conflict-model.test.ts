@@ -183,15 +183,15 @@ class History {
     const isUnchanged = isSame(base.value, seen.value) && base.expiresAt === seen.expiresAt
     const needsDocument = (edit: Edit | undefined, value: Doc = {}): boolean =>
       edit?.add !== undefined && !edit.followsExpiry && (value.t ?? value.x) !== undefined
-    // The patches of a document that is gone end with its TTL.
+    // The patches of a document that is gone end with its TTL, unless a put or delete follows.
+    const keepsTtl =
+      open.every((edit) => 'add' in edit) && !seen.value && needsDocument(open[0], base.value)
     const end = open.findIndex(
       (edit) => edit.followsExpiry || (edit.add === undefined && edit.expiresAt === undefined),
     )
-    const expiresAt =
-      open[0]?.expiresAt ??
-      (!seen.value && needsDocument(open[0], base.value) ? base.expiresAt : Infinity)
+    const expiresAt = open[0]?.expiresAt ?? (keepsTtl ? base.expiresAt : Infinity)
     const hasEnded = expiresAt <= model.now && (end < 0 || open[end]!.followsExpiry)
-    const fails = hasEnded && end < 0 && open.every((edit) => 'add' in edit)
+    const fails = hasEnded && end < 0 && keepsTtl
     assert.equal(failure, fails ? 'PATCH_FAILED' : undefined)
     if (fails) {
       this.devices.delete(actor)
@@ -206,7 +206,7 @@ class History {
       if (edit.put && edit.followsExpiry) edits.push({ at: edit.at, followsExpiry: false })
       if (!theirs && needsDocument(edit, before.value)) {
         const { value: put, expiresAt } = localOf(before, [edit])
-        edits.push({ at: edit.at, followsExpiry: false, put, expiresAt })
+        edits.push({ at: edit.at, followsExpiry: false, put, ...(keepsTtl && { expiresAt }) })
       } else if (isUnchanged || !edit.put || !theirs || isNew) edits.push(again)
       else {
         const put = mergeDocs(before.value ?? {}, theirs, edit.put, true)

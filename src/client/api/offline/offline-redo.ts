@@ -53,8 +53,11 @@ export function redone(
   const { key, base } = state
   if (state.log.length === 0) return unedited(state, head)
   const log = state.log.map((edit) => ({ ...edit, since: now }))
-  const isDocumentGone = head.value === undefined && needsDocument(log[0]!, base.value)
-  const dropped = expiredCount(log, isDocumentGone ? base.expiry : 0, now)
+  const lastOverwrite = log.findLastIndex(isOverwrite)
+  // Patches end with the TTL of the document that they restore. A later put must not inherit it.
+  const keepsTtl =
+    lastOverwrite < 0 && head.value === undefined && needsDocument(log[0]!, base.value)
+  const dropped = expiredCount(log, keepsTtl ? base.expiry : 0, now)
   // A put that has expired ends only the version that it has seen, and not an equal one.
   const mayStay = dropped < log.length || head.timestamp === Math.max(base.timestamp, base.ownAt)
   const isUnchanged = mayStay && !base.digest && isSameValue(base.value, head.value)
@@ -64,8 +67,7 @@ export function redone(
   const steps = withStoredIndexes(key, testsOf(state), { value: base.value }, head.value, paths)
   if (steps.length > 0) edited(keyText(key), head.value, { op: 'patch', steps })
 
-  const lastOverwrite = log.findLastIndex(isOverwrite)
-  if (dropped === log.length && lastOverwrite < 0)
+  if (dropped === log.length && keepsTtl)
     throw new RingKvError('PATCH_FAILED', `key "${keyText(key)}": the patched document has expired`)
   if (dropped === log.length) return unedited(state, head)
   const inDoubt = Math.max(0, state.inDoubt - dropped)
@@ -107,7 +109,7 @@ export function redone(
     const theirs = next.local.value
     const put = withValue(edit, mine)
     if (isNewValue || theirs === undefined) {
-      next = appended(next, restores ? { ...put, expiry: contents.expiry } : put)
+      next = appended(next, restores && keepsTtl ? { ...put, expiry: contents.expiry } : put)
       continue
     }
     const value = mergedPut(state, before, theirs, mine, { text: given.text, paths })
