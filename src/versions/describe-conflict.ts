@@ -151,8 +151,8 @@ function describeSide(
   if (side === undefined) return [label + origin]
   const margin = ' '.repeat(label.length)
   const cut = side.truncated === true ? ` (truncated; full value: ${rest})` : ''
-  // The fields that truncation removed from a document would appear as changes.
-  const isPartial = side.value?.type === 'json' && (cut !== '' || base?.truncated === true)
+  // What truncation removed would appear as a change, or hide one.
+  const isPartial = side.truncated === true || base?.truncated === true
   const changes = side === base || isPartial ? [] : describeChange(base?.value, side.value)
   return [
     label + describeValue(side.value, VALUE_BYTES_MAX, side.truncated !== true) + cut,

@@ -247,6 +247,27 @@ describe('describeConflict', () => {
     assert.ok(shown.split('\n').every((line) => line.length < 600))
   })
 
+  it('reports no changes from or to a truncated value', () => {
+    for (const [whole, start] of [
+      [text('a\nb\nc'), text('a\nb')],
+      [list(1, 2, 3), list(1, 2)],
+    ] as const) {
+      const full = { ...side, value: whole }
+      const cut = { ...side, value: start, truncated: true }
+      for (const [base, other] of [
+        [cut, { ...cut }],
+        [cut, full],
+        [full, cut],
+      ] as const) {
+        const shown = describeConflict(
+          { relation: 'STALE', reason: 'INCOMPATIBLE', base, theirs: other, mine: other },
+          'k',
+        )
+        assert.doesNotMatch(shown, /unchanged|^ {12}[-+] /m)
+      }
+    }
+  })
+
   it('lists only a few of many actors', () => {
     const counters = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`a${i}`, NOON + i]))
     const theirs = { ...side, clock: clockOf(counters) }
