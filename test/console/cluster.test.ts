@@ -206,6 +206,18 @@ describe('console: change log', () => {
     )
   })
 
+  it('reports the loss of a leader that was unknown in between, once', () => {
+    const { map } = snapshot({ zones: 'abc', shards: [[1, 2, 3]], down: [1, 2] })
+    const log = new ChangeLog()
+    for (const change of [{}, { leader: 0, leaderUnknown: true }, { leader: 0 }, { leader: 0 }]) {
+      log.observe(snapshotOf({ ...map, shards: [{ ...map.shards[0], ...change }] }), 1)
+    }
+    assert.deepEqual(
+      log.events.map(({ text }) => text),
+      ['Leader lost'],
+    )
+  })
+
   it('reports a new node and the replicas that move to it', () => {
     const before = {
       zones: 'abc',

@@ -70,7 +70,8 @@ const NO_LEADER = 'Leader lost'
 function differences(before: Shard | undefined, after: Shard): string[] {
   if (before === undefined) return ['Shard created']
   const texts: string[] = []
-  if (after.leader !== before.leader && after.state !== 'unknown')
+  // A leader that has failed is often unknown first.
+  if (after.state !== 'unknown' && (after.leader !== before.leader || before.state === 'unknown'))
     texts.push(leaderChange(before.leader, after.leader))
   if (hasSameReplicas(before, after)) return texts
   for (const { node, isLearner } of replicasOf(after)) {
