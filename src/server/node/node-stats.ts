@@ -49,8 +49,8 @@ export class NodeStats {
       router: requests.router,
       local: store,
       hasReplica: (shard) => store.replica(shard) !== undefined,
-      isLive: (node) => peers.isLive(node),
-      isInMinority: () => peers.isInMinority,
+      peers,
+      cluster: context.cluster,
     }
   }
 

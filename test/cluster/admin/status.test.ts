@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import type { wire } from '../../../src/net/wire/protobuf.ts'
 import { adminService } from '../../../src/server/services/admin/admin-service.ts'
+import { listNodes } from '../../../src/server/services/admin/cluster-status.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { KEYSPACES } from '../../../src/cli/kvctl/layouts/keyspace.ts'
 import { LOADS, loadsOf } from '../../../src/cli/kvctl/layouts/load.ts'
@@ -115,6 +116,108 @@ describe('the status of a cluster', () => {
       }
     })
   }
+
+  describe('with five nodes and hibernating shards', () => {
+    let cluster: RigCluster
+    beforeEach(async () => {
+      cluster = await RigCluster.started({
+        nodes: 5,
+        settings: { initialShards: 10, raftHibernateAfter: 1_000 },
+      })
+      await cluster.time.pass(10_000)
+    })
+
+    const placementLeader = (): number =>
+      cluster.running.find(({ node }) => node.store.placement?.serving)!.id
+
+    /** What the node says about the shards of which it has no replica. */
+    function verdictsOf(id: number): string[] {
+      const { stats, cluster: state } = cluster.node(id).node
+      return [...state.view.shards.descriptors()]
+        .filter(({ replicas }) => replicas.every(({ node }) => node !== id))
+        .map((descriptor) => stats.leadership(descriptor).kind)
+    }
+
+    async function assertAvailable(id: number, forMs: number): Promise<void> {
+      for (let ms = 0; ms < forMs; ms += 50) {
+        await cluster.time.pass(50)
+        assert.ok(!verdictsOf(id).includes('none'), `after ${ms} ms`)
+      }
+    }
+
+    /** Cuts a node off from two voters of a shard, and returns it. Placement still reaches all. */
+    function cutTwoLinks(): number {
+      const leader = placementLeader()
+      const { view } = cluster.node(leader).node.cluster
+      for (const { replicas } of view.shards.descriptors()) {
+        const voters = replicas.map(({ node }) => node)
+        const id = cluster.all.find((each) => each.id !== leader && !voters.includes(each.id))?.id
+        const lost = voters.filter((node) => node !== leader).slice(-2)
+        const left = view.placementNodes.filter((node) => !lost.includes(node))
+        if (id === undefined || 2 * left.length <= view.placementNodes.length) continue
+        for (const other of lost) {
+          cluster.network.cut(id, other)
+          cluster.network.cut(other, id)
+        }
+        return id
+      }
+      assert.fail('no shard fits')
+    }
+
+    it('calls no shard unavailable through a node that is cut off', async () => {
+      cluster.network.isolate(cluster.node(5).id)
+      await assertAvailable(5, 15_000)
+      assert.deepEqual(new Set(verdictsOf(5)), new Set(['unknown']))
+    })
+
+    it('calls no shard unavailable whose voters still report to placement', async () => {
+      const id = cutTwoLinks()
+      await assertAvailable(id, 1_000)
+      await cluster.time.pass(10_000)
+      await assertAvailable(id, 5_000)
+    })
+
+    it('calls no shard unavailable whose voters a starting node has yet to reach', async () => {
+      const id = cutTwoLinks()
+      cluster.crash(id)
+      await cluster.start(id)
+      await assertAvailable(id, 15_000)
+    })
+
+    it('calls shards unavailable through a node that starts during an outage', async () => {
+      for (const id of [1, 2, 5]) cluster.crash(id)
+      await cluster.start(5)
+      await cluster.time.pass(12_000)
+      const status = await cluster.waitFor(new RigAdmin(cluster, cluster.node(5)).call('Status'))
+      assert.equal(healthOf(status, []), 'unavailable')
+    })
+
+    it('does not list a dead placement leader as up again when another is elected', async () => {
+      const dead = placementLeader()
+      // The election must last long enough to be seen.
+      cluster.network.latencyMs = () => 60
+      cluster.crash(dead)
+      const states = cluster.running.map(({ node }) => {
+        const seen: boolean[] = []
+        // A dead process refuses connections at once.
+        const call = node.transport.call.bind(node.transport)
+        node.transport.call = (to, name, ...request) =>
+          to === dead ? Promise.reject(new Error('refused')) : call(to, name, ...request)
+        return { node, seen }
+      })
+      const poll = async ({ node, seen }: (typeof states)[number]): Promise<void> => {
+        const isUp = (await listNodes(node)).find(({ id }) => id === dead)!.liveness === 'up'
+        if (isUp !== seen.at(-1)) seen.push(isUp)
+      }
+      const polls: Promise<void>[] = []
+      for (let ms = 0; ms < 4_000; ms += 50) {
+        polls.push(...states.map(poll))
+        await cluster.time.pass(50)
+      }
+      await cluster.waitFor(Promise.all(polls))
+      for (const { seen } of states) assert.deepEqual(seen, [true, false])
+    })
+  })
 
   it('shows sizes as unknown without placement, and as 0 in an empty cluster', async () => {
     const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })

@@ -184,6 +184,16 @@ export class FailureDetector {
     return silentTicks >= UNRESPONSIVE_ELECTIONS * this.failAfterTicks + known.extraTicks
   }
 
+  /** The ticks since the peer's last message, or since the start if it has sent none. */
+  silentTicks(peer: NodeId): number {
+    return this.ticks - (this.peers.get(peer)?.messageTick ?? 0)
+  }
+
+  /** Whether the peer has sent a heartbeat since the start. */
+  isKnown(peer: NodeId): boolean {
+    return this.peers.has(peer)
+  }
+
   /** Advances by one tick. Returns the peers that have just failed. */
   tick(): readonly NodeId[] {
     if (++this.ticks < this.nextTimeout) return NO_NODES

@@ -164,6 +164,16 @@ export class Peers {
     return this.heartbeats.failureDetector.isUnresponsive(peer)
   }
 
+  /** Whether the peer has been heard, and has not become unresponsive since. */
+  isResponsive(peer: NodeId): boolean {
+    return this.heartbeats.failureDetector.isKnown(peer) && !this.isUnresponsive(peer)
+  }
+
+  /** The time since the peer's last message, or since the start if it has sent none. */
+  silentMs(peer: NodeId): number {
+    return this.heartbeats.failureDetector.silentTicks(peer) * this.context.config.raftTick
+  }
+
   /** The health flags that the peer has last reported. */
   healthOf(peer: NodeId): HealthFlags {
     return this.heartbeats.health.of(peer)

@@ -72,7 +72,7 @@ export async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Pr
  * A node's liveness for listings, normally as recorded by placement. If placement is unavailable
  * its record may be stale, so this node's own failure detector is used. Placement also takes a few
  * seconds to notice a failure, so a node that is unresponsive from here is shown as suspect right
- * away.
+ * away. Both cases allow the same silence, or an election in placement would revive a dead node.
  */
 function livenessOf(
   node: Node,
@@ -80,7 +80,7 @@ function livenessOf(
   { notLeader }: ClusterReports,
 ): string {
   if (notLeader) {
-    return id === node.self || node.peers.isLive(id) ? 'up' : 'unknown'
+    return id === node.self || node.peers.isResponsive(id) ? 'up' : 'unknown'
   }
   return liveness === 'up' && node.peers.isUnresponsive(id) ? 'suspect' : liveness
 }
