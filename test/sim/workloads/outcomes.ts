@@ -6,9 +6,13 @@
  *   unknown.
  * - A careless client sends different requests under one operation id, through any gateways. It may
  *   change the id's expiry, repeat a request, and resolve or acknowledge the id in between.
+ * - A busy client aborts so many writes that it asks the shards to keep their outcomes. It resolves
+ *   them after its low-water marks have passed them, which must work until the ids expire.
  */
 import assert from 'node:assert/strict'
+import { RingKvError } from '../../../src/base/errors.ts'
 import { hasFeature } from '../../../src/base/features.ts'
+import type { UnresolvedOperation } from '../../../src/client/wire/errors.ts'
 import { choose, exponential } from '../faults.ts'
 import type { World } from '../world.ts'
 import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
@@ -20,6 +24,13 @@ const REQUESTS_PER_ID = 3
 const LIFETIMES_MS = [20, 200, 1_000, 60_000]
 /** Longest wait for a response; a request to a node that has crashed gets none. */
 const RESPONSE_WITHIN_MS = 3_000
+/** Each stalls a series of ids. A client asks the shards to keep outcomes from the fifth on. */
+const ABORTED_WRITES = 8
+/** After this many ids, a client leaves a stalled series. */
+const IDS_BETWEEN = 64
+const ABORTS_PAUSE_MS = 1_000
+/** The clock of a node that has just crashed may have been ahead of the others by this much. */
+const EXPIRY_MARGIN_MICROS = 10_000_000
 const IDENTITY = 0x9_0000
 /** The sequence number of the ids whose expiry changes. No other client gets this far. */
 const VARIED_SEQUENCE = 900_000_001
@@ -41,18 +52,21 @@ export class Outcomes implements Workload {
   readonly name = 'outcomes'
   private readonly world: World
   private readonly written: Written[] = []
+  /** The aborted writes that are not resolved yet. */
+  private readonly doubts: [Written, UnresolvedOperation][] = []
 
   constructor(world: World) {
     this.world = world
   }
 
   async run(): Promise<void> {
-    const workers = await startWorkers(this.world, WORKERS + 1, 2700)
-    await Promise.all(
-      workers.map((worker, i) =>
+    const [busy, ...workers] = await startWorkers(this.world, WORKERS + 2, 2700)
+    await Promise.all([
+      ...workers.map((worker, i) =>
         worker.loop(PAUSE_MS, () => (i < WORKERS ? this.writeIf(worker) : this.reuseId(worker))),
       ),
-    )
+      busy!.loop(ABORTS_PAUSE_MS, () => this.abortWrites(busy!)),
+    ])
   }
 
   async verify(): Promise<void> {
@@ -72,9 +86,9 @@ export class Outcomes implements Workload {
     }
   }
 
-  private next({ random }: Worker): Written {
+  private next({ random }: Worker, [a, b] = ['-a', '-b']): Written {
     const name = `outcomes-${this.written.length}`
-    const keys = random.float() < 0.5 ? [name] : [`${name}-a`, `${name}-b`]
+    const keys = random.float() < 0.5 ? [name + a] : [name + a, name + b]
     const written: Written = { keys, outcome: 'info' }
     this.written.push(written)
     return written
@@ -104,6 +118,53 @@ export class Outcomes implements Workload {
       // The id and the keys are all that a client without the SDK has.
       const operations = ended.operations.map(({ id, keys }) => ({ id, keys }))
       written.outcome = await worker.resolved({ ...ended, operations })
+    }
+  }
+
+  private async abortWrites(worker: Worker): Promise<void> {
+    if (!this.isUpgraded) return
+    const earlier = this.doubts.splice(0)
+    for (let i = 0; i < ABORTED_WRITES; i++) {
+      // These writes take the marks to the shards of the earlier ones.
+      const written = this.next(worker, ['{aborted-a}', '{aborted-b}'])
+      const then = written.keys.map((key) => ({ op: 'put', key, value: 'v' }) as const)
+      const ended = await worker.ask(`abort ${written.keys.join()}`, RESPONSE_WITHIN_MS, () => {
+        const { client } = worker
+        // These stand for the client's other writes, which would make the simulation slow.
+        const { ids } = client.core.dispatcher
+        for (let other = 0; other < IDS_BETWEEN; other++) ids.acknowledge(ids.mint(0))
+        const caller = new AbortController()
+        const options = { timeoutMs: RESPONSE_WITHIN_MS, signal: caller.signal }
+        // A write fails with the reason only if it cannot have taken effect.
+        const reason = new RingKvError('DEADLINE', 'aborted')
+        void this.world.pause(exponential(worker.random, 0.2)).then(() => caller.abort(reason))
+        return written.keys.length === 1
+          ? client.put(written.keys[0]!, 'v', options).then(() => undefined)
+          : client.transactOnce({ then }, options).then(() => undefined)
+      })
+      if (ended.type !== 'info') written.outcome = ended.type
+      else if (ended.operations.length === 1) this.doubts.push([written, ended.operations[0]!])
+    }
+    for (const [written, operation] of earlier)
+      await this.resolveAborted(worker, written, operation)
+  }
+
+  private async resolveAborted(
+    worker: Worker,
+    written: Written,
+    operation: UnresolvedOperation,
+  ): Promise<void> {
+    const ended = await worker.ask('resolve', RESPONSE_WITHIN_MS, () =>
+      worker.client.resolve(operation, { timeoutMs: RESPONSE_WITHIN_MS }),
+    )
+    if (ended.type === 'ok')
+      written.outcome = ended.response.outcome === 'committed' ? 'ok' : 'fail'
+    else if (ended.error.code === 'OUTCOME_EXPIRED') {
+      const now = Math.max(...this.world.cluster.running.map(({ node }) => node.clock.peek()))
+      assert(
+        now + EXPIRY_MARGIN_MICROS > operation.id.expiry,
+        `${written.keys.join()}: the outcome is lost before its id has expired`,
+      )
     }
   }
 

@@ -9,6 +9,7 @@ import type { Collection, Entry, Transaction } from '../../../src/client/index.t
 import { defineCommand, isAccepted, modelQuery } from '../../cluster/rig/query-model.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
+import { ARCHIVE, ARCHIVE_INDEXES, LongCounts } from './long-counts.ts'
 import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 
 interface Ticket {
@@ -45,10 +46,14 @@ export class Partitions implements Workload {
   }
 
   async run(): Promise<void> {
-    const workers = await startWorkers(this.world, 7, 8100)
+    const [counter, ...workers] = await startWorkers(this.world, 8, 8100)
     await this.define(() => this.world.active)
     const steps = ['admit', 'admit', 'admit', 'fill', 'edit', 'query', 'report'] as const
-    await Promise.all(workers.map((worker, at) => worker.loop(120, () => this[steps[at]!](worker))))
+    const counts = new LongCounts(counter!)
+    await Promise.all([
+      ...workers.map((worker, at) => worker.loop(120, () => this[steps[at]!](worker))),
+      counter!.loop(700, () => counts.step()),
+    ])
   }
 
   async verify(): Promise<void> {
@@ -222,9 +227,11 @@ export class Partitions implements Workload {
 
   private async define(goesOn: () => boolean): Promise<void> {
     const { world } = this
-    const definition = defineCommand(COLLECTION, INDEXES)
-    while (goesOn() && !(await isAccepted(choose(world.random, world.cluster.all), definition)))
-      await world.pause(200)
+    const commands = [defineCommand(COLLECTION, INDEXES), defineCommand(ARCHIVE, ARCHIVE_INDEXES)]
+    for (const command of commands) {
+      while (goesOn() && !(await isAccepted(choose(world.random, world.cluster.all), command)))
+        await world.pause(200)
+    }
   }
 }
 
