@@ -10,11 +10,21 @@ export function coversPointer(general: string, specific: string): boolean {
   )
 }
 
-/** Moves each hidden rule before the first rule that hides it. The others keep their order. */
 export function specificFirst(rules: readonly StoredRule[]): StoredRule[] {
-  const ordered: StoredRule[] = []
+  return hiddenFirst(rules, (earlier, rule) => coversPointer(earlier.path, rule.path))
+}
+
+/**
+ * Moves each hidden rule before the first rule that hides it. The others keep their order. The
+ * evaluation of log entries depends on this order.
+ */
+export function hiddenFirst<Rule>(
+  rules: readonly Rule[],
+  hides: (earlier: Rule, rule: Rule) => boolean,
+): Rule[] {
+  const ordered: Rule[] = []
   for (const rule of rules) {
-    const at = ordered.findIndex(({ path }) => coversPointer(path, rule.path))
+    const at = ordered.findIndex((earlier) => hides(earlier, rule))
     ordered.splice(at < 0 ? ordered.length : at, 0, rule)
   }
   return ordered

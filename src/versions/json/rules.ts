@@ -4,6 +4,7 @@
  */
 import { describeTyped } from '../../base/describe-value.ts'
 import { invalid } from '../../base/errors.ts'
+import { hiddenFirst } from '../../model/rule-order.ts'
 import { isWellFormedText, type Value } from '../value.ts'
 import { describePointer, pathOf, toUtf8 } from './text.ts'
 
@@ -65,19 +66,12 @@ export function checkRulesFit(type: Value['type'] | undefined, rules: readonly P
   )
 }
 
-/**
- * Moves each rule before the first that would hide it with a `*`, such as `/*` for `/votes`. The
- * others keep their order.
- */
+/** Moves each rule before the first that would hide it with a `*`, such as `/*` for `/votes`. */
 export function inMatchingOrder(rules: readonly PathRule[]): readonly PathRule[] {
-  const ordered: PathRule[] = []
-  for (const rule of rules) {
-    const at = ordered.findIndex(
-      (other) => other.path.length === rule.path.length && isMoreSpecific(rule, other),
-    )
-    ordered.splice(at < 0 ? ordered.length : at, 0, rule)
-  }
-  return ordered
+  return hiddenFirst(
+    rules,
+    (earlier, rule) => earlier.path.length === rule.path.length && isMoreSpecific(rule, earlier),
+  )
 }
 
 /** Whether a rule applies only to some fields of `other`, or to fields inside them. */

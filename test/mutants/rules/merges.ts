@@ -83,8 +83,8 @@ export const MERGES: MutantGroup = {
       name: 'wildcard-hides-rule',
       rule: 'a rule with a wildcard does not hide a more specific one',
       where: 'src/versions/json/rules.ts',
-      find: 'at < 0 ? ordered.length : at',
-      put: 'ordered.length',
+      find: 'earlier.path.length === rule.path.length && isMoreSpecific(rule, earlier)',
+      put: 'false',
       caughtBy: { tests: [PATHS] },
     },
     {
