@@ -33,11 +33,7 @@ export function successorOf(
   // A page must stay with a version that is stored.
   const pageSize = isTentative ? Infinity : context.batch.limits.clockActors
   return withOptionalFields(version, {
-    recreatedAt:
-      version.value &&
-      (known && datesCreations
-        ? known
-        : keptCreation(context, keyspace, known, previous.timestamp)),
+    recreatedAt: version.value && keptCreation(context, keyspace, known, previous.timestamp),
     pruned: keepsPrunedDots ? nextPage(previous, version, gcPoint, pageSize) : undefined,
     prunedDot: version.prunedDot ?? (isTentative ? previous.prunedDot : undefined),
   })
@@ -51,16 +47,13 @@ export function successorOfSimple(
 ): Version {
   if (version.value === undefined) return version
   const known = creationOfSimple(entry.packed as string)
-  const at =
-    known && context.evaluation.datesCreations
-      ? known
-      : keptCreation(context, entry.keyspace, known, entry.timestamp!)
+  const at = keptCreation(context, entry.keyspace, known, entry.timestamp!)
   return at === undefined ? version : createdAt(version, at)
 }
 
 /**
- * The creation time to pass on in an older entry, or from a head that has none. Such a head, from
- * an older entry or a backup, has had a value at least since the GC point.
+ * The creation time to pass on. A head that has none, from an older entry or a backup, has had a
+ * value at least since the GC point.
  */
 function keptCreation(
   { evaluation, state }: EntryContext,
@@ -68,6 +61,7 @@ function keptCreation(
   known: number | undefined,
   previous: Timestamp,
 ): number | undefined {
+  if (known && evaluation.datesCreations) return known
   const gcPoint = state.gcPoint(keyspace)
   if (evaluation.datesCreations) return Math.max(1, Math.min(previous, gcPoint))
   return evaluation.respectsDeletions && (known ?? 0) > gcPoint ? known : undefined
