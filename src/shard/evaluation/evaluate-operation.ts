@@ -37,6 +37,7 @@ import type { IncomingWrite, WriteInput } from '../../versions/write-input.ts'
 import type { OperationOf, PopOperation, WriteOperation } from '../messages/command.ts'
 import { storedBytes, withExcerpt } from '../rows/outlines.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
+import { isConditional } from './operation-costs.ts'
 import { newReceipts, receiptProblem } from './receipts.ts'
 import type { HeadWrite } from './write-heads.ts'
 import { successorOf, successorOfSimple, withEmptySince } from './successor.ts'
@@ -149,8 +150,7 @@ export function evaluateCompared(
   const isPut = write.op === 'put'
   const value = isPut ? write.value : undefined
   const expiry = isPut ? requestedExpiry(write, writeTimestamp) : NEVER
-  const ifAbsent = isPut && write.ifAbsent
-  if (write.context.length === 0 && ownDots.length === 0 && !ifAbsent && !offline) {
+  if (!isConditional(write)) {
     const isExpired = evaluation.deletesExpiredPuts && hasPassed(expiry, writeTimestamp)
     const version = overwrite(
       context,
@@ -180,7 +180,7 @@ export function evaluateCompared(
     context: contextOf(write, evaluation),
     ownDots,
     actor: author,
-    ifAbsent,
+    ifAbsent: isPut && write.ifAbsent,
     author,
     mergeRules: isPut ? write.mergeRules : undefined,
     editTimes: isPut ? write.editTimes : undefined,

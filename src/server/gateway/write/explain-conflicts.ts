@@ -10,7 +10,7 @@
 import { operationKey, timestamp, type OperationId, type Timestamp } from '../../../base/ids.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
-import { isBlind } from '../../../shard/evaluation/operations.ts'
+import { isConditional } from '../../../shard/evaluation/operation-costs.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import { conflictRejection } from '../../../shard/evaluation/conflict-rejection.ts'
 import type { RejectedWrite } from '../../../txn/types.ts'
@@ -48,7 +48,7 @@ export function explainConflicts(
   }
   const entryOf = (write: WriteOperation) =>
     [qualifiedKey(write.keyspace, write.key), write] as const
-  const byKey = new Map(writes.filter(mayConflict).map(entryOf))
+  const byKey = new Map(writes.filter(isConditional).map(entryOf))
   const finish = (conflicts: readonly RejectedWrite[]): void => {
     done(conflicts.length > 0 ? errorOfRejection(conflictRejection(conflicts)) : error)
   }
@@ -112,9 +112,4 @@ function lookUpConflict(
       done(newest && { keyspace, key, conflict, newest })
     })
   })
-}
-
-function mayConflict(write: WriteOperation): boolean {
-  if (write.op !== 'put' && write.op !== 'delete') return false
-  return !isBlind(write) || (write.op === 'put' && write.ifAbsent)
 }
