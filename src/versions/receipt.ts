@@ -1,16 +1,13 @@
 /** The value of a receipt (model/receipts.ts). Its version has the timestamp of the commit. */
 import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
 import type { Value } from './value.ts'
-import type { WriteOutcome } from './version.ts'
+import { OUTCOMES, type WriteOutcome } from './version.ts'
 
 export interface Receipt {
   /** The writer's last edit of the key that is stored. */
   readonly sequence: number
   readonly outcome: WriteOutcome
 }
-
-/** An outcome is stored as its index. */
-const OUTCOMES: readonly WriteOutcome[] = ['APPLIED', 'MERGED', 'WON', 'LOST']
 
 export function receiptValue({ sequence, outcome }: Receipt): Value {
   const value = new ByteWriter(16).varint(sequence).u8(OUTCOMES.indexOf(outcome)).finish()

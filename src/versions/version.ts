@@ -130,6 +130,9 @@ export const POLICIES: readonly Policy[] = ['auto', 'lww', 'abort', 'text']
  */
 export type WriteOutcome = 'APPLIED' | 'MERGED' | 'WON' | 'LOST'
 
+/** An outcome is stored as its index in this list, so only append to it. */
+export const OUTCOMES: readonly WriteOutcome[] = ['APPLIED', 'MERGED', 'WON', 'LOST']
+
 /**
  * How a conflicting write relates to the stored version.
  *

@@ -16,7 +16,6 @@ import {
   type ConflictRecord,
 } from '../rows/conflict-codec.ts'
 import {
-  OUTCOMES,
   readBranch,
   readFinalBranch,
   readKey,
@@ -35,7 +34,7 @@ import {
 } from '../rows/field-codecs.ts'
 import { readParticipants } from '../rows/participant-lists.ts'
 import { readValue } from '../../versions/value-codec.ts'
-import type { WriteOutcome } from '../../versions/version.ts'
+import { OUTCOMES, type WriteOutcome } from '../../versions/version.ts'
 import { readExportPosition, writeExportPosition } from './export-codec.ts'
 import { readOrderedReply, writeOrderedReply } from './ordered-codec.ts'
 import type { CommandReply, ReadReply, ReadRow } from './request.ts'

@@ -8,6 +8,7 @@ import type { JsonValue } from '../../versions/value.ts'
 import { truncateSide, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { readClock, writeClock } from '../../versions/version-codec.ts'
 import {
+  OUTCOMES,
   POLICIES,
   type ConflictExplanation,
   type ConflictingField,
@@ -18,7 +19,6 @@ import {
   type UnknownCause,
 } from '../../versions/version.ts'
 import {
-  OUTCOMES,
   readKey,
   readKeyspace,
   readList,

@@ -29,7 +29,7 @@ import {
 } from '../../txn/types.ts'
 import { readValue, writeValue } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
-import { POLICIES, type Policy, type WriteOutcome } from '../../versions/version.ts'
+import { OUTCOMES, POLICIES, type Policy } from '../../versions/version.ts'
 
 export function readTimestamp(reader: ByteReader): Timestamp {
   return timestamp(reader.varint())
@@ -205,8 +205,6 @@ export function writeOptionalValue(writer: ByteWriter, value: Value | undefined)
 export function readOptionalValue(reader: ByteReader): Value | undefined {
   return reader.bool() ? readValue(reader) : undefined
 }
-
-export const OUTCOMES: readonly WriteOutcome[] = ['APPLIED', 'MERGED', 'WON', 'LOST']
 
 /** In a result, the outcomes are followed by a merge with `keptExpiry`. */
 const RESULT_KINDS = [...OUTCOMES, 'kept-expiry'] as const

@@ -6,9 +6,8 @@ import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { ERROR_TABLE, errorCodeOfWire, type ErrorCode } from '../../base/errors.ts'
 import type { Timestamp } from '../../base/ids.ts'
 import type { Participant, RequestFacts } from '../../txn/types.ts'
-import type { WriteOutcome } from '../../versions/version.ts'
+import { OUTCOMES, type WriteOutcome } from '../../versions/version.ts'
 import {
-  OUTCOMES,
   readFinalBranch,
   readList,
   readMember,
