@@ -105,11 +105,6 @@ describe('kvctl: golden output', () => {
     )
   })
 
-  it('does not resolve the write of another user', async () => {
-    const words = ['resolve', `${'ab'.repeat(16)}/7/99`, 'k', '--user', 'bob']
-    await assert.rejects(kvctl(words), { message: /made as user bob, and you are ada/ })
-  })
-
   it('reports a missing object with exit code 3', async () => {
     await assert.rejects(kvctl(['node', 'show', '9']), (error) => exitCodeOf(error) === 3)
     await assert.rejects(kvctl(['shard', 'show', '9']), /shard 9 not found/)

@@ -172,7 +172,10 @@ describe('stored data of earlier releases', () => {
         if (format >= 11) await assertTypedPlaces(client)
         if (format >= 12) await assertLateEdits(client)
         if (format >= 13) await assertDeletions(client)
-        if (format >= 15) await assertReceipts(client, OfflineSession)
+        if (format >= 15) {
+          const writer = await RingKv.connect(addresses, { actor: 'writer', timeoutMs: MINUTE_MS })
+          await assertReceipts(writer, OfflineSession).finally(() => writer.close())
+        }
         if (ending === 'killed') await assertKeyIndex(client)
         if (format >= 14) await assertPausedReplacement(kvctl)
         if (format >= 14 && ending === 'stopped') await assertReplacementEnds(kvctl)

@@ -178,6 +178,8 @@ describe('users of a secure cluster', () => {
       await assert.rejects(other.resolve(details), { code: 'PERMISSION_DENIED' })
       assert.match((await sender.resolve(details)).outcome, /^(committed|aborted)$/)
     }
+    const words = ['resolve', `${'ab'.repeat(16)}/7/99`, 'k', '--user', 'cy']
+    assert.match(await kvctl('admin', words), /^1: .*sent by user cy, and you are admin/)
   })
 
   it('never send a password or a token without TLS', async () => {

@@ -38,6 +38,6 @@ export function checkSender(sender: string | null | undefined, caller: string): 
   if (!sender || sender === caller) return
   throw new RingKvError(
     'PERMISSION_DENIED',
-    `the operation was sent by user ${describeValue(sender)}, and you are "${caller}": only its sender can resolve it`,
+    `the operation was sent by user ${describeValue(sender)}, and you are ${caller}: only its sender can resolve it`,
   )
 }
