@@ -14,7 +14,7 @@ import type { Version } from '../../versions/version.ts'
 import type { TransactOperation } from '../messages/command.ts'
 import { dirtyInRange } from '../reads/cached-rows.ts'
 import { EXCERPTS_MAX, RowFetch } from '../reads/row-fetch.ts'
-import { hasExcerpt, isOutline, omittedAbove } from '../rows/outlines.ts'
+import { hasExcerpt, isOmissible, isOutline, omittedAbove } from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
@@ -128,7 +128,7 @@ export class EntryRows {
 
   /** Call before the head is superseded. Drops its value if the entry has kept enough of those. */
   superseding(entry: HeadEntry): void {
-    if (entry.dirty || entry.valueBytes <= omittedAbove(this.state.large)) return
+    if (entry.dirty || !isOmissible(this.state.large, entry.keyspace, entry.valueBytes)) return
     if (isOutline(entry.packed)) return
     this.supersededBytes += entry.valueBytes
     if (this.supersededBytes <= this.keptBytes) return

@@ -27,7 +27,13 @@ import {
   type KeyBounds,
   type HeadPosition,
 } from '../rows/keys.ts'
-import { decodeOutline, excerptOf, omittedAbove, valueBytesIn } from '../rows/outlines.ts'
+import {
+  decodeOutline,
+  excerptOf,
+  isOmissible,
+  omittedAbove,
+  valueBytesIn,
+} from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
 
@@ -186,7 +192,7 @@ export class RowFetch {
     const dirty = frozen()
     const rows: RangeRow[] = []
     const take = (key: Key, row: Buffer): boolean => {
-      const isLarge = this.isLarge(row)
+      const isLarge = this.isLarge(range, row)
       this.rangesBytes += HEAD_BYTES + key.length + (isLarge ? 0 : row.length)
       if (this.rangesBytes > RANGES_BYTES_MAX && !this.hasRoomFor(HEAD_BYTES + row.length)) {
         this.cancel()
@@ -204,7 +210,7 @@ export class RowFetch {
 
   /** Passes the heads of a range to `visit` until it returns false. Large values are omitted. */
   visitRange(range: LockRange, visit: (key: Key, head: Version) => boolean): void {
-    this.wantHeadRows(range, (key, row) => visit(key, this.decode(row, !this.isLarge(row))))
+    this.wantHeadRows(range, (key, row) => visit(key, this.decode(row, !this.isLarge(range, row))))
   }
 
   wantConflicts(bounds: KeyBounds, frozen: readonly Row[]): void {
@@ -290,9 +296,9 @@ export class RowFetch {
     return hasRoom
   }
 
-  private isLarge(row: Buffer): boolean {
-    const bytes = omittedAbove(this.state.large)
-    return row.length > bytes && valueBytesIn(row) > bytes
+  private isLarge({ keyspace }: Pick<KeyRef, 'keyspace'>, row: Buffer): boolean {
+    const { large } = this.state
+    return row.length > omittedAbove(large) && isOmissible(large, keyspace, valueBytesIn(row))
   }
 
   private decode(row: Buffer, isWhole: boolean, mayConflict = false): Version {
@@ -310,7 +316,7 @@ export class RowFetch {
       if (pins) state.heads.pin(cached)
       return
     }
-    const isWhole = row === undefined || !this.isLarge(row) || this.hasRoomFor(row.length)
+    const isWhole = row === undefined || !this.isLarge(place, row) || this.hasRoomFor(row.length)
     if (!isWhole && purpose === 'prefetch') {
       this.cancel()
       return

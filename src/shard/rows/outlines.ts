@@ -7,6 +7,8 @@
  */
 import { AssertionError } from '../../base/assert.ts'
 import { ByteReader, MalformedBytes } from '../../base/bytes.ts'
+import type { KeyspaceId } from '../../base/ids.ts'
+import { isCompanion } from '../../model/receipts.ts'
 import type { PackedVersion } from '../../versions/packed-version.ts'
 import { SIDE_BOUNDS, truncateSide, truncateValue } from '../../versions/truncate-explanation.ts'
 import { valueBytes, withOwnBytes } from '../../versions/value-codec.ts'
@@ -43,6 +45,15 @@ class OmittedValue {
  */
 export function omittedAbove(rule: LargeRule | undefined): number {
   return rule === undefined ? Infinity : Math.max(4, rule.bytes / 32)
+}
+
+/** Whether an entry may do without this value. Receipts are read by every write that has one. */
+export function isOmissible(
+  rule: LargeRule | undefined,
+  keyspace: KeyspaceId,
+  bytes: number,
+): boolean {
+  return bytes > omittedAbove(rule) && !isCompanion(keyspace)
 }
 
 export function isOutline(version: PackedVersion | undefined): boolean {

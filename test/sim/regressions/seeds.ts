@@ -80,6 +80,10 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'an undrain succeeded without effect on a node whose map did not show the drain yet',
     options: recorded(72098),
   },
+  {
+    name: 'a receipt above the threshold for omitted values was loaded as an outline, and ended the node',
+    options: recorded(2),
+  },
 ]
 
 function recorded(seed: number): SimulationOptions {
