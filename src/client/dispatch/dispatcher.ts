@@ -593,7 +593,7 @@ export class Dispatcher implements CallOwner {
         done(false)
         return
       }
-      this.submit({
+      const call: CallInit = {
         kind: 'read',
         request: { acknowledge: { keep: { id, keys: [...keys] } } },
         header: undefined,
@@ -606,7 +606,9 @@ export class Dispatcher implements CallOwner {
         completes: true,
         deadlineMs: this.nowMs() + KEEP_TIMEOUT_MS,
         done: (_error, response) => done(response?.acknowledge?.kept === true),
-      })
+      }
+      // A session that breaks fails its calls before the pool learns of it.
+      this.scheduler.endOfTurn(() => this.submit(call))
     }
   }
 

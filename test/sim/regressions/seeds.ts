@@ -84,6 +84,10 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'a receipt above the threshold for omitted values was loaded as an outline, and ended the node',
     options: recorded(2),
   },
+  {
+    name: 'a client asked for an outcome to be kept on the session that had just broken',
+    options: recorded(16),
+  },
 ]
 
 function recorded(seed: number): SimulationOptions {
