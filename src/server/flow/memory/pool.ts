@@ -122,7 +122,9 @@ export class WaitingPool extends BasePool {
   }
 
   /** Sets the holder's bytes. They count until they are released, or until a tick at `untilMs`. */
-  hold(holder: object, bytes: number, untilMs = Infinity): void {
+  hold(holder: object, estimate: number, untilMs = Infinity): void {
+    // Sums of fractions would not return to 0.
+    const bytes = Math.ceil(estimate)
     this.used += bytes - (this.held.get(holder)?.bytes ?? 0)
     if (bytes === 0) this.held.delete(holder)
     else this.held.set(holder, { bytes, untilMs })
