@@ -294,4 +294,22 @@ describe('a node that has missed the change of a name', () => {
     )
     await swap()
   })
+
+  for (const [what, lost] of [
+    ['request', 'forward'],
+    ['response', 'forward-answer'],
+  ]) {
+    it(`sends a fence again if its ${what} is lost and the leader stays`, async () => {
+      await start(3)
+      cluster.network.tap = ({ kind }) => (kind === lost ? 'drop' : 'pass')
+      const renamed = await run(admin.call('RenameKeyspace', { name: keyspace, newName: 'old' }))
+      assert.equal(renamed.unfenced, true)
+      cluster.network.tap = () => 'pass'
+      await cluster.time.pass(10_000)
+      for (const { node } of cluster.running) {
+        for (const { machine } of node.store.replicas()) assert.equal(machine.nameFences.length, 1)
+        assert.deepEqual([...node.requests.router.waiting.awaitedPeers().keys()], [])
+      }
+    })
+  }
 })

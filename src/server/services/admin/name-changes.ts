@@ -17,6 +17,11 @@ import { PROPAGATION_TIMEOUT_MS } from './propose.ts'
 const WAIT_MS = 5_000
 /** How long this node keeps trying to reach a shard, in milliseconds. */
 const DELIVERY_MS = 600_000
+/**
+ * Timeout of one attempt, in milliseconds. The router does not resend to a leader that stays
+ * reachable, and a fence may be logged twice.
+ */
+const ATTEMPT_MS = 10_000
 const RETRY_MS = 200
 const WHOLE_RING: TokenRange = { start: 0, end: TOKEN_END }
 
@@ -72,7 +77,8 @@ async function fenceRange(
     const isLogged = await new Promise<boolean>((resolve) => {
       const span = { isSingleShard, onSplit: () => resolve(false) }
       const done = (reply: unknown): void => resolve(!(reply instanceof RingKvError))
-      router.propose(owned.start, fence, deadlineMs, done, { span })
+      const attemptEndMs = Math.min(deadlineMs, clock.monotonicMs() + ATTEMPT_MS)
+      router.propose(owned.start, fence, attemptEndMs, done, { span })
     })
     if (isLogged || clock.monotonicMs() >= deadlineMs) return isLogged
     await sleep(scheduler, RETRY_MS)
