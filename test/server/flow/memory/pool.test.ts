@@ -91,9 +91,9 @@ describe('a waiting pool', () => {
     const pool = new WaitingPool(waitOptions(manualTime()), 100)
     const holders = [0.1, 0.2, 1 / 3].map((bytes) => ({ bytes }))
     for (const holder of holders) pool.hold(holder, holder.bytes)
-    assert.equal(pool.bytes, 3)
+    assert.equal(pool.used, 3)
     for (const holder of holders) pool.release(holder)
-    assert.equal(pool.bytes, 0)
+    assert.equal(pool.used, 0)
   })
 
   it('starts work in order while half of it is free, and skips work that has ended', () => {
