@@ -110,7 +110,10 @@ describe('writing and reading text', () => {
     }),
     (state) => {
       const { keys, ...rest } = fromJson(toJson(state))
-      return { ...rest, keys: keys.map(({ local: _local, inDoubt: _inDoubt, ...key }) => key) }
+      const stored = keys.map((key) => ({ ...key }))
+      for (const key of stored)
+        for (const derived of ['local', 'inDoubt']) Reflect.deleteProperty(key, derived)
+      return { ...rest, keys: stored }
     },
   )
 })

@@ -133,8 +133,11 @@ class Story extends test.TestShard {
   validate(name: string, listedAt: number): string {
     const key = keyOfText(name)
     const range: RangeCheck = {
-      ...{ keyspace: KEYSPACE, token: tokenOf(KEYSPACE, key, test.RULES.partition) },
-      ...{ start: NO_KEY, end: NO_KEY, readAt: timestamp(this.now) },
+      keyspace: KEYSPACE,
+      token: tokenOf(KEYSPACE, key, test.RULES.partition),
+      start: NO_KEY,
+      end: NO_KEY,
+      readAt: timestamp(this.now),
       rows: [{ key, timestamp: timestamp(listedAt) }],
     }
     return kindOf(this.one(this.transaction({ ranges: [range] })))

@@ -206,7 +206,7 @@ export class Ledger {
       giveUp.abort()
       throw outcomeUnknown({ id: invocation.header.id, keys: invocation.keys }, 'a message is lost')
     }
-    const losing = { core: Object.create(core, { invoke: { value: invoke } }) } as Client
+    const losing = { core: Object.create(core, { invoke: { value: invoke } }) } as never
     return this.commit(losing, session, { signal: giveUp.signal })
   }
 

@@ -423,7 +423,7 @@ describe('the size of an offline session', () => {
         bytes += JSON.stringify(response, (_, it) => (typeof it === 'bigint' ? 0 : it)).length
         return decode(response)
       })
-    const counting = { core: Object.create(van.core, { invoke: { value: invoke } }) } as Client
+    const counting = { core: Object.create(van.core, { invoke: { value: invoke } }) } as never
     assert.equal((await run(restarted(session).commit(counting))).length, 5)
     assert.ok(bytes > 0 && bytes < 10_000, `${bytes} bytes`)
   })

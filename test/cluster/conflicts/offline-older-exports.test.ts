@@ -124,7 +124,7 @@ describe('an export of a release before 0.16.0', () => {
       if (args[0].kind === 'transaction') await (late ??= commitOlder('_a'))
       return till.core.invoke(...args)
     }
-    const overtaken = { core: Object.create(till.core, { invoke: { value: invoke } }) } as Client
+    const overtaken = { core: Object.create(till.core, { invoke: { value: invoke } }) } as never
     await run(imported('_a', [append('a')]).commit(overtaken))
     assert.deepEqual([late !== undefined, await stored()], [true, '_a'])
   })

@@ -24,7 +24,10 @@ function ask({ node }: RigNode, request: wire.Request.$Properties) {
   }
   const ticket = testIntake({ clock, scheduler, pools: node.pools }).admit(
     {
-      ...{ client: '', actor: '', peer: 'test', connected: true },
+      client: '',
+      actor: '',
+      peer: 'test',
+      connected: true,
       respond: (_id, response) => void (asked.response = response),
       requestFailed: () => assert.fail('the request threw'),
     },

@@ -277,7 +277,7 @@ export function keysOfShards(cluster: RigCluster, prefix = 'key'): ReadonlyMap<S
 export function membersOf(
   ids: readonly number[],
   basePort = 7400,
-  hostOf = (_node: number) => '127.0.0.1',
+  hostOf: (node: number) => string = () => '127.0.0.1',
 ): ReadonlyMap<number, string> {
   return new Map(ids.map((id) => [id, `${hostOf(id)}:${basePort + id}`]))
 }

@@ -123,8 +123,15 @@ function forgottenDrop(version: number): string | undefined {
 
 function backupProblem(version: number): string | undefined {
   const { view } = after(clusterAt(version), {
-    ...{ kind: 'protect-backup', at, name: 'b', readAt: at, maxAgeMs: 1000, keyspaces: [] },
-    ...{ backedUpTo: at, staleAfterMs: 1, problem: 'broken' },
+    kind: 'protect-backup',
+    at,
+    name: 'b',
+    readAt: at,
+    maxAgeMs: 1000,
+    keyspaces: [],
+    backedUpTo: at,
+    staleAfterMs: 1,
+    problem: 'broken',
   })
   return view.protectedTimestamps[0]!.backup!.problem
 }
