@@ -33,7 +33,7 @@ export function successorOf(
   // A page must stay with a version that is stored.
   const pageSize = isTentative ? Infinity : context.batch.limits.clockActors
   return withOptionalFields(version, {
-    recreatedAt: version.value && keptCreation(context, keyspace, known, previous.timestamp),
+    recreatedAt: version.value && keptCreation(context, keyspace, known, previous),
     pruned: keepsPrunedDots ? nextPage(previous, version, gcPoint, pageSize) : undefined,
     prunedDot: version.prunedDot ?? (isTentative ? previous.prunedDot : undefined),
   })
@@ -47,7 +47,7 @@ export function successorOfSimple(
 ): Version {
   if (version.value === undefined) return version
   const known = creationOfSimple(entry.packed as string)
-  const at = keptCreation(context, entry.keyspace, known, entry.timestamp!)
+  const at = keptCreation(context, entry.keyspace, known, entry)
   return at === undefined ? version : createdAt(version, at)
 }
 
@@ -59,11 +59,11 @@ function keptCreation(
   { evaluation, state }: EntryContext,
   keyspace: KeyspaceId,
   known: number | undefined,
-  previous: Timestamp,
+  previous: { readonly timestamp: Timestamp | undefined },
 ): number | undefined {
   if (known && evaluation.datesCreations) return known
   const gcPoint = state.gcPoint(keyspace)
-  if (evaluation.datesCreations) return Math.max(1, Math.min(previous, gcPoint))
+  if (evaluation.datesCreations) return Math.max(1, Math.min(previous.timestamp!, gcPoint))
   return evaluation.respectsDeletions && (known ?? 0) > gcPoint ? known : undefined
 }
 

@@ -124,11 +124,11 @@ export class ConflictLog {
     while (this.bytes > LOG_BYTES_MAX && this.places.length - this.first > 1) this.dropOldest()
   }
 
-  /** Notes when a new head may end the key's records. `previous` dates the one before. */
-  headWritten(key: KeyRef, head: Version, previous = 0): void {
+  /** Notes when a new head may end the records of its key, which still has the head before. */
+  headWritten(key: KeyRef & { readonly timestamp: number | undefined }, head: Version): void {
     if (this.keys.size === 0) return
     // A transaction that deletes a key and creates it again writes no tombstone.
-    const wasDeleted = head.value === undefined || (head.recreatedAt ?? 0) > previous
+    const wasDeleted = head.value === undefined || (head.recreatedAt ?? 0) > (key.timestamp ?? 0)
     const at = wasDeleted ? head.timestamp : head.expiry
     const owner = at === 0 ? undefined : this.keys.get(nameOf(key))
     if (owner === undefined || owner.mayEndAt <= at) return

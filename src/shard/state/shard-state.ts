@@ -227,7 +227,7 @@ export class ShardState {
       const stored = delta === undefined ? bytes : keyBytes + delta.row.length
       usage.superseded(version.timestamp, stored, gcPoint)
     } else if (nonSimple?.value !== undefined) this.fieldRows.replacesCollected(entry, nonSimple)
-    this.conflicts.headWritten(entry, version, entry.timestamp)
+    this.conflicts.headWritten(entry, version)
     if (entry.sequence !== PENDING) entry.replaced = pointerBy(this.large, entry)
     if (delta === undefined) this.heads.write(entry, version, keep)
     else this.heads.writeOverDelta(entry, version, delta)

@@ -193,7 +193,7 @@ export const RECEIPTS_GROUP: MutantGroup = {
       name: 'older-head-dated-too-early',
       rule: 'a head without a creation time may have been created up to the GC point',
       where: SUCCESSOR,
-      find: 'Math.max(1, Math.min(previous, gcPoint))',
+      find: 'Math.max(1, Math.min(previous.timestamp!, gcPoint))',
       put: '1',
       caughtBy: { tests: [SHARD] },
     },
