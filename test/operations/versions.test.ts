@@ -67,7 +67,24 @@ describe('an upgrade from the previous release', function () {
     await cluster.waitUntilHealthy()
   }
 
+  /** The previous release must not start on a node of a newer cluster version. */
+  async function assertRefused(node: ClusterNode): Promise<void> {
+    await node.stop()
+    node.program = older.kvd
+    node.start()
+    const { code } = await node.process!.exit()
+    const expectedCodes = [
+      FATAL_EXIT_CODES['format-unsupported'],
+      FATAL_EXIT_CODES['version-refused'],
+    ]
+    assert(
+      expectedCodes.some((known) => known === code),
+      `exit code ${code}`,
+    )
+  }
+
   it('loses no data, and can be rolled back until it is finalized but not afterwards', async () => {
+    const { version: olderVersion } = await cluster.node(1).admin.call('ShowVersion')
     const kv = await cluster.connect({ timeoutMs: 20_000 })
     const bank = await Bank.open(kv, 'account:', 8, SEED)
     const workloads = [
@@ -95,7 +112,7 @@ describe('an upgrade from the previous release', function () {
     await install(third, kvdProgram())
 
     const { version, held } = await first.admin.call('ShowVersion')
-    assert.deepEqual([version, held], [RELEASE.supported.newest - 1, true])
+    assert.deepEqual([version, held], [olderVersion, true])
     const { output } = await eventually('every node has reported its version', async () => {
       const result = await kvctl(kvctlProgram(), 'cluster', 'finalize')
       return result.code === 0 && result
@@ -104,21 +121,9 @@ describe('an upgrade from the previous release', function () {
     assert.match((await kvctl(older.kvctl, 'get', 'by-old')).output, /to both/)
 
     await putLarge()
-    await second.stop()
-    second.program = older.kvd
-    second.start()
-    const { code } = await second.process!.exit()
-    const expectedCodes = [
-      FATAL_EXIT_CODES['format-unsupported'],
-      FATAL_EXIT_CODES['version-refused'],
-    ]
-    assert(
-      expectedCodes.some((known) => known === code),
-      `exit code ${code}`,
-    )
-    second.program = kvdProgram()
-    second.start()
-    await cluster.waitUntilHealthy()
+    if (olderVersion === RELEASE.supported.newest) await install(second, older.kvd)
+    else await assertRefused(second)
+    await install(second, kvdProgram())
 
     for (const workload of workloads) await workload.stop()
     assert.equal((await kvctl(kvctlProgram(), 'config', 'set', 'spreadLeaders=0')).code, 0)

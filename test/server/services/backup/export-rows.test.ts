@@ -35,7 +35,13 @@ function gateway(level: LoadLevel) {
       time.after(pageMs, () => done(fails ? new RingKvError('NO_QUORUM', 'no leader') : reply))
     }
     const calls = new ShardCalls({ options, read } as unknown as ShardRouter, timeoutMs)
-    const request = new wire.ExportRowsRequest({ format: ROW_FORMAT, keyspace: 1, at: 1, end })
+    const request = new wire.ExportRowsRequest({
+      format: ROW_FORMAT,
+      keyspace: 1,
+      at: 1,
+      end,
+      knowsReceipts: true,
+    })
     return exportRows(VIEW, node, calls, request)
   }
   const sixPages = async () => {
