@@ -51,6 +51,16 @@ describe('the edit loop', () => {
     assert.equal(await valueOf('price'), 999n)
   })
 
+  it('returns no clock of a value that the writer has not seen', async () => {
+    const patched = await run(kv.mergePatch('unseen', { a: 1 }, { omitValue: true }))
+    const early = cluster.node(1).node.clock.peek()
+    await run(bob.put('unseen', 'theirs'))
+    const lost = await run(kv.put('unseen', 'mine', { ownDots: [early], onConflict: 'lww' }))
+    assert.equal(lost.outcome, 'LOST')
+    for (const { context, stored } of [patched, lost])
+      assert.deepEqual([clockOf(context!).counters, stored], [{}, undefined])
+  })
+
   it("returns no context of another writer's version for a replayed edit or its retry", async () => {
     const ada = cluster.client(1)
     const ownDots = [cluster.node(1).node.clock.peek()]
