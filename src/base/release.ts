@@ -67,6 +67,9 @@ export const RELEASE: Release = releaseOf([
   { software: '0.16.0', evaluation: 11, largeBytes: 65_536 },
 ])
 
+/** A cluster below this version serves nobody until it has raised itself to it. */
+export const OLDEST_SERVED = 14
+
 /**
  * The version of a cluster that has none recorded. The software that bootstrapped it had no way to
  * pin the version, so it counts as pinned.
