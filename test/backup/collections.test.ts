@@ -1,7 +1,6 @@
 /** A backup carries the definitions of collections, and a restore builds their indexes again. */
 import assert from 'node:assert/strict'
 import type { RestoreOptions } from '../../src/backup/restore/restore.ts'
-import { releaseAt } from '../cluster/rig/releases.ts'
 import { BackupRig } from './backup-rig.ts'
 import { MemoryStore } from './memory-store.ts'
 
@@ -105,26 +104,5 @@ describe('a backup with collections', () => {
     const merge = { rules: [{ path: '/votes', rule: 'counter' }] }
     await rig.admin('DefineCollection', { keyspace, name: 'issues', merge })
     assert.deepEqual((await definitionsIn(rig, keyspace))[0]!.merge, { '/votes': 'max' })
-  })
-
-  it('warns that cluster version 10 gets no index with types', async () => {
-    await define({ merge: {}, indexes: { byAge: AGE } })
-    await create()
-    const older = await BackupRig.start({ ...SMALL, release: releaseAt(10), seed: 2 }, 3_600_000)
-    older.store = rig.store
-    const { warnings } = await older.wait(older.kvctl().plan({ keyspaces: [keyspace] }))
-    assert.match(warnings.join(), /without index byAge/)
-    await restore(older, {})
-    assert.equal((await definitionsIn(older, keyspace))[0]!.fields.length, 1)
-  })
-
-  it('warns that an older cluster gets only the keys', async () => {
-    await create()
-    const older = await BackupRig.start({ ...SMALL, release: releaseAt(9), seed: 2 }, 3_600_000)
-    older.store = rig.store
-    const { warnings } = await older.wait(older.kvctl().plan({ keyspaces: [keyspace] }))
-    assert(warnings.some((text) => text.includes('without the merge rules and indexes of issues')))
-    await restore(older, {})
-    assert.equal((await older.contents(keyspace)).size, 1)
   })
 })

@@ -1,41 +1,33 @@
-/** JSON documents in backups, and their restore into a cluster that cannot store them. */
+/** JSON documents in backups. */
 import assert from 'node:assert/strict'
-import { z } from 'zod'
-import { directoryOf } from '../../src/backup/repository/paths.ts'
-import { Repository } from '../../src/backup/repository/repository.ts'
 import { ringRanges } from '../../src/client/api/admin/backup-client.ts'
 import { json } from '../../src/client/index.ts'
-import { releaseAt } from '../cluster/rig/releases.ts'
+import { BEFORE } from '../cluster/rig/releases.ts'
 import { BackupRig } from './backup-rig.ts'
 import { MemoryStore } from './memory-store.ts'
 import { verified } from './support.ts'
 
 const SMALL = { nodes: 3, settings: { initialShards: 2 } }
-const OLDER = /^the backup is from cluster version \d+, and this cluster is older/
 
 describe('a backup with documents', () => {
   let rig: BackupRig
-  let older: BackupRig
   let keyspace: string
   let count = 0
 
   before(async () => {
     rig = await BackupRig.start(SMALL)
-    older = await BackupRig.start({ ...SMALL, release: releaseAt(8), seed: 2 }, 3_600_000)
   })
   beforeEach(async () => {
-    rig.store = older.store = new MemoryStore()
+    rig.store = new MemoryStore()
     keyspace = `data-${++count}`
     await rig.admin('CreateKeyspace', { name: keyspace })
     await rig.fill(keyspace, 20)
   })
-  afterEach(() => [rig, older].forEach(({ cluster }) => cluster.assertHealthy()))
+  afterEach(() => rig.cluster.assertHealthy())
 
   const put = (key: string, value: object) => rig.wait(rig.client.put(key, value, { keyspace }))
   const create = async () => (await rig.wait(rig.kvctl().create({ keyspaces: [keyspace] }))).at(-1)!
   const increment = async () => (await rig.wait(rig.kvctl().increment())).at(-1)!
-  const warnings = async (target: BackupRig, at?: number) =>
-    (await target.wait(target.kvctl().plan({ at, into: 'x', keyspaces: [keyspace] }))).warnings
 
   it('restores every moment of a series of patches', async () => {
     const roots = [null, 19.99, 5, 'text', ['a'], { id: 2n ** 63n - 1n, é: 1e300 }]
@@ -97,36 +89,18 @@ describe('a backup with documents', () => {
     await rig.propagated()
   })
 
-  it('warns an older cluster, which restores only the moments without a document', async () => {
-    const snapshot = await create()
-    const before = await rig.contents(keyspace)
+  it('warns only a cluster whose version is below that of the backup', async () => {
     await put('cart', { a: 1 })
-    const segment = await increment()
-    const version = rig.cluster.running[0]!.node.cluster.view.clusterVersion.number
-    assert.deepEqual([snapshot.clusterVersion, segment.clusterVersion], [version, version])
+    await create()
+    const older = await BackupRig.start({ nodes: 1, release: BEFORE, seed: 2 }, 3_600_000)
+    older.store = rig.store
+    const warnings = async (target: BackupRig) =>
+      (await target.wait(target.kvctl().plan({ into: 'x', keyspaces: [keyspace] }))).warnings
     assert.deepEqual(await warnings(rig), [])
-    assert.match((await warnings(older)).join(), OLDER)
-    await assert.rejects(older.wait(older.kvctl().restore()), {
-      code: 'UNIMPLEMENTED',
-      message: /a backup with JSON documents requires cluster version 9/,
-    })
-    assert.deepEqual((await older.keyspaces()).visible, ['default'])
-    assert.deepEqual(await older.restored(keyspace, { at: snapshot.to }), before)
-  })
-
-  it('warns only about moments whose manifests record a newer version', async () => {
-    const snapshot = await create()
-    await put('cart', { a: 1 })
-    await increment()
-    const repository = await Repository.open(rig.store, undefined)
-    const path = `${directoryOf(snapshot)}manifest`
-    const manifest = await repository.readDocument(path, z.looseObject({}))
-    const ofVersion = async (at?: number) =>
-      (await warnings(older, at)).filter((text) => OLDER.test(text)).length
-    for (const clusterVersion of [undefined, 8]) {
-      rig.store.files.delete(path)
-      await repository.writeDocument(path, { ...manifest, clusterVersion })
-      assert.deepEqual([await ofVersion(snapshot.to), await ofVersion()], [0, 1])
-    }
+    assert.match(
+      (await warnings(older)).join(),
+      /^the backup is from cluster version \d+, and this/,
+    )
+    assert.deepEqual(await older.restored(keyspace), await rig.contents(keyspace))
   })
 })

@@ -1,9 +1,7 @@
 /** RBAC in a secure cluster: which callers are denied, and how soon a change takes effect. */
 import assert from 'node:assert/strict'
 import type { RingKvError } from '../../../src/base/errors.ts'
-import { RELEASE } from '../../../src/base/release.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
-import { finalizeVersion } from '../../../src/server/services/admin/cluster-version.ts'
 import { readToken } from '../../../src/security/access-token.ts'
 import type { AccessDenial } from '../../../src/server/gateway/access/access-denials.ts'
 import {
@@ -15,7 +13,6 @@ import {
   login,
   setPassword,
 } from '../../../src/server/services/admin/users.ts'
-import { FIRST } from '../rig/releases.ts'
 import type { RigClient } from '../rig/rig-client.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 
@@ -74,30 +71,6 @@ describe('a secure cluster', () => {
     assert.equal(await put('admin'), 'ok')
     assert.equal(await put('ada'), 'UNAUTHENTICATED')
     assert.equal(await put(''), 'UNAUTHENTICATED')
-  })
-
-  it('lets the first user connect and raise a cluster version that predates users', async () => {
-    const cluster = new RigCluster({ nodes: 3, settings: SETTINGS })
-    cluster.node(2).release = FIRST
-    for (const id of [1, 2, 3]) await cluster.start(id)
-    await cluster.ready()
-    await cluster.install(2, RELEASE)
-    await cluster.time.pass(10_000)
-    assert.equal(cluster.node(1).node.cluster.view.clusterVersion.number, 1)
-    const put = (user: string) => codeOf(cluster.waitFor(sessionOf(cluster, 2, user).put('k', 'v')))
-    assert.equal(await put('ada'), 'UNAUTHENTICATED')
-    const admin = sessionOf(cluster, 2, 'admin')
-    await cluster.waitFor(admin.put('k', 'v'))
-    const { node } = cluster.node(1)
-    node.requests.access.authorizerFor(admin.identity).cluster('operate')
-    await cluster.waitFor(finalizeVersion(node, { hold: false, plan: false }))
-    await cluster.time.until(
-      () => cluster.running.every((each) => each.node.cluster.view.access !== undefined),
-      'users',
-    )
-    await cluster.waitFor(admin.put('k', 'the same session'))
-    assert.equal(await put('ada'), 'UNAUTHENTICATED')
-    cluster.assertHealthy()
   })
 
   it('denies requests that no role grants, and notifies listeners', async () => {

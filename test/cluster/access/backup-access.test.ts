@@ -7,7 +7,6 @@ import { changeRules } from '../../../src/server/services/admin/access-rules.ts'
 import { Audit } from '../../../src/server/services/admin/audit.ts'
 import { guarded } from '../../../src/server/services/admin/guard.ts'
 import { addRole, addUser, dropUser, login } from '../../../src/server/services/admin/users.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { rigTransport } from '../rig/rig-backup.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 
@@ -91,11 +90,6 @@ describe('users in a backup', () => {
         [true, true],
       ])
     }
-  })
-
-  it('cannot be granted the new permissions before cluster version 6', async () => {
-    const { cluster, node } = await secureCluster({ release: releaseAt(5) })
-    await assert.rejects(cluster.waitFor(addRole(node, ROLE)), { code: 'UNIMPLEMENTED' })
   })
 })
 

@@ -18,7 +18,7 @@ import type { Command } from '../../../src/shard/messages/command.ts'
 import { tableBounds } from '../../../src/shard/rows/keys.ts'
 import { blindVersion } from '../../../src/versions/evaluate.ts'
 import { writeRow } from '../../../src/versions/row-block.ts'
-import { releaseAt, withLargeFrom } from '../rig/releases.ts'
+import { withLargeFrom } from '../rig/releases.ts'
 import { exportAll, liveAt, opened, rigTransport, rowsOf, totalsOf } from '../rig/rig-backup.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import { RigOperator } from '../rig/rig-operator.ts'
@@ -230,14 +230,6 @@ describe('an export', () => {
     }
     await s.rejects(s.backup.exportPage({ ...query, keyspace: 9 }), 'NO_QUORUM', /9 does not exist/)
     await s.rejects(s.backup.exportPage({ ...query, at: query.at + 6e7 }), 'CLOCK_AHEAD')
-  })
-
-  it('needs cluster version 6, like every other backup call', async () => {
-    const s = await Setup.started({ release: releaseAt(5) })
-    const query = { keyspace: 1, range: RING, at: s.now }
-    await s.rejects(s.backup.exportPage(query), 'UNIMPLEMENTED', /cluster version 6/)
-    await s.rejects(s.backup.call('ProtectBackup', { name: 'repository' }), 'UNIMPLEMENTED')
-    await s.rejects(s.backup.metadata(), 'UNIMPLEMENTED')
   })
 })
 

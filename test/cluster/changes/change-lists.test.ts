@@ -1,19 +1,14 @@
-/** Catching up from garbage lists in a cluster whose replicas are split, replaced and upgraded. */
+/** Catching up from garbage lists in a cluster whose replicas are split and replaced. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { DEFAULT_KEYSPACE, timestamp, type Key, type ShardId } from '../../../src/base/ids.ts'
-import { RELEASE } from '../../../src/base/release.ts'
 import { readChangePage } from '../../../src/server/store/replica/read/changes-page.ts'
 import { ExportSearches } from '../../../src/server/store/replica/read/export-searches.ts'
 import type { ChangesPosition } from '../../../src/shard/reads/changes.ts'
-import { tableBounds } from '../../../src/shard/rows/keys.ts'
 import { joinedEngine } from '../../../src/server/store/engine/joined-engine.ts'
-import { decodeGarbageList } from '../../../src/shard/state/garbage-lists.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
 import { beginSplit, splitShard } from '../rig/split-shard.ts'
-import { Watching } from '../rig/watching.ts'
 
 describe('the change index of a replica', () => {
   let cluster: RigCluster
@@ -110,31 +105,5 @@ describe('the change index of a replica', () => {
     await cluster.assertEqualReplicas(shard)
     assert.notEqual(follower.node.store.replica(shard)!.machine.segment, segment)
     assert.deepEqual(await search(follower), { keys, listed: true })
-  })
-
-  it('is written only once the cluster version has risen, and older times are scanned', async () => {
-    await start({ release: releaseAt(5) })
-    for (const id of [1, 2]) await cluster.install(id, RELEASE)
-    await cluster.time.pass(20_000)
-    const keys = await create('old', 10)
-    const node = cluster.node(1)
-    const lists = await cluster.waitFor(node.directory.engine.iterate(tableBounds('garbage')))
-    assert.deepEqual(
-      lists.flatMap(({ value }) => decodeGarbageList(value)),
-      [],
-    )
-    assert.equal(node.node.store.replica(shard)!.machine.metaBytes()[0], 6)
-    for (const option of [{ partitionOf: Buffer.from('a') }, { progressIntervalMs: 1_000 }]) {
-      const refused = new Watching(cluster, 1, option)
-      await cluster.time.until(() => refused.error !== undefined, 'a rejection')
-      assert.equal(refused.error!.code, 'UNIMPLEMENTED')
-    }
-    await cluster.install(3, RELEASE)
-    await cluster.time.pass(30_000)
-    keys.push(...(await create('between', 1)))
-    const raised = node.node.store.replica(shard)!.machine.lastTimestamp
-    const recent = await create('new', 10)
-    assert.deepEqual(await search(node), { keys: [...keys, ...recent].sort(), listed: false })
-    assert.deepEqual(await search(node, raised), { keys: recent, listed: true })
   })
 })

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { WRITE_TIMEOUT_MS_MAX } from '../../../src/base/operation-ids.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -10,8 +9,8 @@ describe('a client that is ahead of a node by twice the clock bound', () => {
   let cluster: RigCluster
   const run = <Value>(promise: Promise<Value>): Promise<Value> => cluster.waitFor(promise)
 
-  async function connect(clockMaxAheadMs: number, version = 8) {
-    cluster = await RigCluster.started({ nodes: 1, release: releaseAt(version) })
+  async function connect(clockMaxAheadMs: number) {
+    cluster = await RigCluster.started({ nodes: 1 })
     const { node, time } = cluster.node(1)
     const kv = await new RigSdk(cluster).connect('ada')
     const changes = { clockMaxAheadMs }
@@ -21,16 +20,12 @@ describe('a client that is ahead of a node by twice the clock bound', () => {
     return kv
   }
 
-  async function commitOffline(version: number) {
-    const kv = await connect(500, version)
-    return run(kv.put('n', 1n, { ownDots: [kv.dispatcher.clusterClock.now()] }))
-  }
-
   afterEach(() => cluster.assertHealthy())
 
-  it('commits an offline edit, from cluster version 8 on', async () => {
-    assert.equal((await commitOffline(8)).outcome, 'APPLIED')
-    await assert.rejects(commitOffline(7), { code: 'CLOCK_AHEAD' })
+  it('writes a dot of its own time', async () => {
+    const kv = await connect(500)
+    const ownDots = [kv.dispatcher.clusterClock.now()]
+    assert.equal((await run(kv.put('n', 1n, { ownDots }))).outcome, 'APPLIED')
   })
 
   it('writes with the longest timeout', async () => {

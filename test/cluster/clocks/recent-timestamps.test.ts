@@ -5,40 +5,33 @@ import type { Transaction } from '../../../src/client/index.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { createKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
 import { keysFrom, OrderedData } from '../rig/ordered-data.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
 describe('the timestamp of a snapshot transaction', () => {
   const lengths = (tx: Transaction) => Promise.all([tx.listLength('a'), tx.listLength('b')])
-  const values = async (tx: Transaction) => (await tx.getMany(['a', 'b'])).map((e) => (e ? 1 : 0))
 
-  for (const [version, body] of [
-    [11, lengths],
-    [10, values],
-  ] as const) {
-    it(`does not come from a clock that has missed a suspend, at version ${version}`, async () => {
-      const settings = { initialShards: 1 }
-      const cluster = await RigCluster.started({ nodes: 3, settings, release: releaseAt(version) })
-      const sdk = new RigSdk(cluster)
-      const [reader, writer] = [await sdk.connect('reader'), await sdk.connect('writer')]
-      const { node: leader } = cluster.leader(cluster.shards[0]!)
-      const sleeper = cluster.all.find((node) => node !== leader)!
-      // Any node may get a request that has no key.
-      const { dispatcher } = reader.core
-      const submit = dispatcher.submit.bind(dispatcher)
-      dispatcher.submit = (call) => submit({ ...call, node: sleeper.address })
-      await cluster.waitFor(reader.transact(lengths))
-      for (const { id } of cluster.all) cluster.network.cut(id, sleeper.id)
-      sleeper.time.suspend()
-      await cluster.time.pass(3_000)
-      await cluster.waitFor(writer.listAppend('a', ['x']))
-      await cluster.time.pass(3_000)
-      sleeper.time.wake()
-      const report = reader.transact<number[]>(body, { consistency: 'snapshot' })
-      assert.deepEqual(await cluster.waitFor(report), [1, 0])
-    })
-  }
+  it('does not come from a clock that has missed a suspend', async () => {
+    const settings = { initialShards: 1 }
+    const cluster = await RigCluster.started({ nodes: 3, settings })
+    const sdk = new RigSdk(cluster)
+    const [reader, writer] = [await sdk.connect('reader'), await sdk.connect('writer')]
+    const { node: leader } = cluster.leader(cluster.shards[0]!)
+    const sleeper = cluster.all.find((node) => node !== leader)!
+    // Any node may get a request that has no key.
+    const { dispatcher } = reader.core
+    const submit = dispatcher.submit.bind(dispatcher)
+    dispatcher.submit = (call) => submit({ ...call, node: sleeper.address })
+    await cluster.waitFor(reader.transact(lengths))
+    for (const { id } of cluster.all) cluster.network.cut(id, sleeper.id)
+    sleeper.time.suspend()
+    await cluster.time.pass(3_000)
+    await cluster.waitFor(writer.listAppend('a', ['x']))
+    await cluster.time.pass(3_000)
+    sleeper.time.wake()
+    const report = reader.transact(lengths, { consistency: 'snapshot' })
+    assert.deepEqual(await cluster.waitFor(report), [1, 0])
+  })
 })
 
 describe('the timestamp of a query of unchanged data', () => {

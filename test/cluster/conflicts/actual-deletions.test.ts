@@ -1,6 +1,6 @@
-/** The limits of the laws in conflict-laws.test.ts, and the results of releases 0.12 and 0.13. */
+/** The limits of the laws in conflict-laws.test.ts. */
 import assert from 'node:assert/strict'
-import { RELEASE } from '../../../src/base/release.ts'
+import { OLDEST_SERVED, RELEASE } from '../../../src/base/release.ts'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
 import { OFFLINE_FIELDS } from '../../../src/client/api/options/document-options.ts'
 import { describeConflict } from '../../../src/client/wire/conflicts.ts'
@@ -47,92 +47,80 @@ function outcomeOf(write): Promise<string> {
   )
 }
 
-for (const version of [12, 13, 14]) {
-  describe(`at cluster version ${version}`, () => {
-    before(() => start(version))
-    beforeEach(() => (key = `key-${++serial}`))
-    afterEach(() => cluster.assertHealthy())
-    const since13 = (now: unknown, before: unknown) => (version >= 13 ? now : before)
-    const since14 = (now: unknown, before: unknown) => (version >= 14 ? now : before)
+describe('at the oldest cluster version that is served', () => {
+  before(() => start(OLDEST_SERVED))
+  beforeEach(() => (key = `key-${++serial}`))
+  afterEach(() => cluster.assertHealthy())
 
-    it('a put whose expiry has passed erases a changed value only in release 0.12', async () => {
-      const { context } = await run(home.put(key, ['bread']))
-      await run(home.listAppend(key, ['tea']))
-      const late = phone.put(key, ['milk', 'bread'], { context, expiry: 1 })
-      assert.equal(await outcomeOf(late), since13('INCOMPATIBLE', 'MERGED'))
-    })
-
-    it('a put whose expiry has passed erases a renewal only before release 0.14', async () => {
-      for (const [onConflict, outcome] of [
-        ['auto', 'MERGED'],
-        ['lww', 'WON'],
-      ] as const) {
-        const { context } = await run(home.put(key, ['bread']))
-        await run(home.put(key, ['bread'], LONG))
-        const late = phone.put(key, ['milk', 'bread'], { context, expiry: 1, onConflict })
-        assert.equal(await outcomeOf(late), since14('INCOMPATIBLE', outcome))
-        assert.deepEqual(await stored(), since14(['bread'], undefined))
-      }
-    })
-
-    if (version >= 14) {
-      it('the advice for a put whose expiry has passed does not name lww', async () => {
-        const { context } = await run(home.put(key, ['bread']))
-        await run(home.put(key, ['bread'], LONG))
-        const late = phone.put(key, ['milk', 'bread'], { context, expiry: 1 })
-        const error = await run(late.catch((failure: unknown) => failure))
-        assert.ok(isConflict(error))
-        const text = describeConflict(error.details.conflicts[0]!)
-        assert.match(text, /Read the key again/)
-        assert.doesNotMatch(text, /lww/)
-      })
-    }
-
-    it('a put after an expiry, as the SDK of release 0.13 sends it, merges only before 0.14', async () => {
-      const { context } = await run(home.put(key, ['bread'], { ttlMs }))
-      await run(home.put(key, ['bread'], LONG))
-      await cluster.time.pass(ttlMs)
-      const ownDots = [phone.core.dispatcher.clusterClock.now()]
-      const put = phone.put(key, ['bread', 'milk'], {
-        context: absentContext(1, key, context!),
-        ownDots,
-      })
-      assert.equal(await outcomeOf(put), since14('INCOMPATIBLE', 'MERGED'))
-    })
-
-    it('a put that repeats an expiry keeps the renewed one', async () => {
-      await run(home.put(key, ['bread'], { ttlMs }))
-      const { context, expiry } = (await run(phone.get(key)))!
-      await run(home.put(key, ['bread'], LONG))
-      await cluster.time.pass(ttlMs)
-      const edit = phone.put(key, ['bread', 'milk'], { context, expiry })
-      assert.equal(await outcomeOf(edit), since13('MERGED', 'BASE_GONE'))
-      assert.deepEqual(await stored(), since13(['bread', 'milk'], ['bread']))
-    })
-
-    it('a delete and put, as the SDK of release 0.15 sends them, hide the old value from a form', async () => {
-      const { context, timestamp } = await run(home.put(key, { owner: 'first', role: 'user' }))
-      const dots = { ownDots: [timestamp + 2], [OFFLINE_FIELDS]: { deletedAt: timestamp + 1 } }
-      await run(phone.put(key, { owner: 'second', role: 'user' }, { context, ...dots }))
-      const form = home.put(key, { owner: 'first', role: 'admin' }, { context })
-      assert.equal(await outcomeOf(form), since13('INCOMPATIBLE', 'MERGED'))
-    })
-
-    it('a creation conflicts only with a delete that removed a value', async () => {
-      const { context } = await run(phone.read(key))
-      await run(home.delete(key))
-      assert.equal(
-        await outcomeOf(phone.put(key, 'a', { context })),
-        since13('APPLIED', 'INCOMPATIBLE'),
-      )
-      await run(home.put(key, 'b'))
-      for (let deletes = 0; deletes < 2; deletes++) {
-        await run(home.delete(key))
-        assert.equal(await outcomeOf(phone.put(key, 'a', { context })), 'INCOMPATIBLE')
-      }
-    })
+  it('a put whose expiry has passed does not erase a changed value', async () => {
+    const { context } = await run(home.put(key, ['bread']))
+    await run(home.listAppend(key, ['tea']))
+    const late = phone.put(key, ['milk', 'bread'], { context, expiry: 1 })
+    assert.equal(await outcomeOf(late), 'INCOMPATIBLE')
   })
-}
+
+  it('a put whose expiry has passed does not erase a renewal', async () => {
+    for (const onConflict of ['auto', 'lww'] as const) {
+      const { context } = await run(home.put(key, ['bread']))
+      await run(home.put(key, ['bread'], LONG))
+      const late = phone.put(key, ['milk', 'bread'], { context, expiry: 1, onConflict })
+      assert.equal(await outcomeOf(late), 'INCOMPATIBLE')
+      assert.deepEqual(await stored(), ['bread'])
+    }
+  })
+
+  it('the advice for a put whose expiry has passed does not name lww', async () => {
+    const { context } = await run(home.put(key, ['bread']))
+    await run(home.put(key, ['bread'], LONG))
+    const late = phone.put(key, ['milk', 'bread'], { context, expiry: 1 })
+    const error = await run(late.catch((failure: unknown) => failure))
+    assert.ok(isConflict(error))
+    const text = describeConflict(error.details.conflicts[0]!)
+    assert.match(text, /Read the key again/)
+    assert.doesNotMatch(text, /lww/)
+  })
+
+  it('a put after an assumed expiry conflicts with a renewal', async () => {
+    const { context } = await run(home.put(key, ['bread'], { ttlMs }))
+    await run(home.put(key, ['bread'], LONG))
+    await cluster.time.pass(ttlMs)
+    const ownDots = [phone.core.dispatcher.clusterClock.now()]
+    const put = phone.put(key, ['bread', 'milk'], {
+      context: absentContext(1, key, context!),
+      ownDots,
+    })
+    assert.equal(await outcomeOf(put), 'INCOMPATIBLE')
+  })
+
+  it('a put that repeats an expiry keeps the renewed one', async () => {
+    await run(home.put(key, ['bread'], { ttlMs }))
+    const { context, expiry } = (await run(phone.get(key)))!
+    await run(home.put(key, ['bread'], LONG))
+    await cluster.time.pass(ttlMs)
+    const edit = phone.put(key, ['bread', 'milk'], { context, expiry })
+    assert.equal(await outcomeOf(edit), 'MERGED')
+    assert.deepEqual(await stored(), ['bread', 'milk'])
+  })
+
+  it('a delete and put, as the SDK of release 0.15 sends them, hide the old value from a form', async () => {
+    const { context, timestamp } = await run(home.put(key, { owner: 'first', role: 'user' }))
+    const dots = { ownDots: [timestamp + 2], [OFFLINE_FIELDS]: { deletedAt: timestamp + 1 } }
+    await run(phone.put(key, { owner: 'second', role: 'user' }, { context, ...dots }))
+    const form = home.put(key, { owner: 'first', role: 'admin' }, { context })
+    assert.equal(await outcomeOf(form), 'INCOMPATIBLE')
+  })
+
+  it('a creation conflicts only with a delete that removed a value', async () => {
+    const { context } = await run(phone.read(key))
+    await run(home.delete(key))
+    assert.equal(await outcomeOf(phone.put(key, 'a', { context })), 'APPLIED')
+    await run(home.put(key, 'b'))
+    for (let deletes = 0; deletes < 2; deletes++) {
+      await run(home.delete(key))
+      assert.equal(await outcomeOf(phone.put(key, 'a', { context })), 'INCOMPATIBLE')
+    }
+  })
+})
 
 describe('at the newest cluster version', () => {
   before(() => start(RELEASE.supported.newest))

@@ -3,8 +3,6 @@ import assert from 'node:assert/strict'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
 import type { Value } from '../../../src/client/wire/values.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
-import { RELEASE } from '../../../src/base/release.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -36,8 +34,8 @@ const OVERWRITES: typeof EDITS = [
   ['a delete', 'old', (session) => session.delete(key)],
 ]
 
-async function start(release = RELEASE): Promise<void> {
-  cluster = await RigCluster.started({ nodes: 1, seed: 9, release })
+async function start(): Promise<void> {
+  cluster = await RigCluster.started({ nodes: 1, seed: 9 })
   sdk = new RigSdk(cluster)
   home = await sdk.connect('home')
   till = await sdk.connect('till')
@@ -231,23 +229,18 @@ describe('the expiry after an offline edit', () => {
   })
 })
 
-describe('the corrected merges', () => {
-  for (const version of [7, 8]) {
-    const applies = version === 8
-    it(`${applies ? 'apply' : 'do not apply'} at cluster version ${version}`, async () => {
-      await start(releaseAt(version))
-      key = `key-${++serial}`
-      await run(home.put(key, Array.from('abcd'), { ttlMs: 60_000 }))
-      const { context, expiry, timestamp } = (await run(home.get(key)))!
-      await run(home.put(key, Array.from('bcad')))
-      const move = till.put(key, Array.from('bcda'), { context, ownDots: [timestamp + 2] })
-      if (applies) assert.equal((await sdk.errorOf(move)).code, 'CONFLICT')
-      else assert.deepEqual((await run(move)).value, Array.from('bcada'))
-      // An offline append as SDKs before 0.8.0 send it.
-      await run(home.put(key, Array.from('abcdx'), { context, expiry, ownDots: [timestamp + 1] }))
-      assert.equal(await expiryNow(), applies ? 0 : expiry)
-    })
-  }
+describe('puts with dots of their own', () => {
+  it('conflict if both sides moved an element, and do not restore an expiry', async () => {
+    await start()
+    key = `key-${++serial}`
+    await run(home.put(key, Array.from('abcd'), { ttlMs: 60_000 }))
+    const { context, expiry, timestamp } = (await run(home.get(key)))!
+    await run(home.put(key, Array.from('bcad')))
+    const move = till.put(key, Array.from('bcda'), { context, ownDots: [timestamp + 2] })
+    assert.equal((await sdk.errorOf(move)).code, 'CONFLICT')
+    await run(home.put(key, Array.from('abcdx'), { context, expiry, ownDots: [timestamp + 1] }))
+    assert.equal(await expiryNow(), 0)
+  })
 })
 
 describe('an offline edit that loses in a cross-shard transaction', () => {

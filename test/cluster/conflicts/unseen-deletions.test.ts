@@ -1,9 +1,8 @@
-/** Writes whose writer has not seen a deletion or an expiry, before and from cluster version 12. */
+/** Writes whose writer has not seen a deletion or an expiry. */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
 import { describeConflict } from '../../../src/client/wire/conflicts.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -18,8 +17,8 @@ let kv: Client
 let serial = 0
 const run = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
 
-async function start(version: number): Promise<void> {
-  cluster = await RigCluster.started({ nodes: 1, seed: 12, release: releaseAt(version) })
+async function start(): Promise<void> {
+  cluster = await RigCluster.started({ nodes: 1, seed: 12 })
   sdk = new RigSdk(cluster)
   kv = await sdk.connect('ada')
 }
@@ -61,7 +60,7 @@ const CREATIONS: Record<string, Step> = {
 }
 
 describe('a write that has not seen', () => {
-  before(() => start(12))
+  before(start)
   afterEach(() => cluster.assertHealthy())
 
   for (const [ending, end] of Object.entries(ENDINGS)) {
@@ -183,33 +182,5 @@ describe('a write that has not seen', () => {
     assert.deepEqual(own.value, { items: 2 })
     const later = kv.transact((tx) => carts.put('own', {}, { context: own.context, tx }))
     assert.match((await sdk.errorOf(later)).message, /the context is empty/)
-  })
-})
-
-describe('below cluster version 12, a write', () => {
-  before(() => start(11))
-
-  it('is evaluated as release 0.11 does', async () => {
-    const [deleted, expired] = newKeys()
-    const { context } = await run(kv.put(deleted, OLD))
-    await run(kv.delete(deleted))
-    assert.equal(await outcomeOf(kv.put(deleted, OLD, { context })), 'MERGED')
-    await run(kv.put(deleted, NEW))
-    assert.equal(await outcomeOf(kv.put(deleted, EDITED, { context })), 'MERGED')
-
-    const brief = await run(kv.put(expired, OLD, { ttlMs: TTL_MS }))
-    await cluster.time.pass(TTL_MS)
-    assert.equal((await run(kv.read(expired))).timestamp, brief.timestamp)
-    const compare = [{ key: expired, is: '=', timestamp: brief.timestamp } as const]
-    for (const key of [expired, deleted]) {
-      assert.ok((await run(kv.transactOnce({ compare, then: [{ op: 'get', key }] }))).succeeded)
-    }
-    const revived = await run(kv.put(expired, OLD, { context: brief.context }))
-    assert.equal(revived.outcome, 'APPLIED')
-
-    const options = { context: revived.context, merge: { '/at': 'max' } } as const
-    await run(kv.put(expired, { at: '2026-03-01T11:00-05:00' }, options))
-    const { value } = await run(kv.put(expired, { at: '2026-03-01T18:00+09:00' }, options))
-    assert.deepEqual(value, { at: '2026-03-01T18:00+09:00' })
   })
 })

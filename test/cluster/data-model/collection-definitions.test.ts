@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { addRole, addUser, login } from '../../../src/server/services/admin/users.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -51,23 +50,6 @@ describe('defining a collection', () => {
     await assert.rejects(run(adminOf(1).call('DefineCollection', other)), {
       code: /NO_QUORUM|OUTCOME_UNKNOWN/,
     })
-  })
-
-  it('needs cluster version 10', async () => {
-    const kv = await start({ nodes: 1, release: releaseAt(9) })
-    const unimplemented = { code: 'UNIMPLEMENTED', message: /cluster version 10/ }
-    await assert.rejects(run(kv.defineCollection('issues', DEFINITION)), unimplemented)
-    await assert.rejects(run(kv.dropCollection('issues')), unimplemented)
-  })
-
-  it('needs cluster version 11 for a type', async () => {
-    const kv = await start({ nodes: 1, release: releaseAt(10) })
-    const call = kv.defineCollection('a', {
-      prefix: 'a',
-      indexes: { at: [{ path: '/at', type: 'time' }] },
-    })
-    await assert.rejects(run(call), { code: 'UNIMPLEMENTED', message: /cluster version 11/ })
-    assert.deepEqual(await run(kv.listCollections()), [])
   })
 
   it('makes the SDK warn once of superseded rules', async () => {

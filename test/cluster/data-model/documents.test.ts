@@ -1,13 +1,11 @@
 /** JSON documents through the SDK, on three nodes. */
 import assert from 'node:assert/strict'
-import { RELEASE } from '../../../src/base/release.ts'
 import { BackupClient } from '../../../src/client/api/admin/backup-client.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import type { AnyOperation } from '../../../src/client/api/writes/operations.ts'
 import { describeConflict, json, OfflineSession } from '../../../src/client/index.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../../../src/placement/state/keyspaces.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { exportAll, rigTransport } from '../rig/rig-backup.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -23,8 +21,8 @@ let kv: Client
 const run = <Result>(promise: Promise<Result>) => cluster.waitFor(promise)
 const codeOf = async (call: Promise<unknown>) => (await sdk.errorOf(call)).code
 
-async function start(release = RELEASE): Promise<void> {
-  cluster = await RigCluster.started({ nodes: 3, seed: 51, release })
+async function start(): Promise<void> {
+  cluster = await RigCluster.started({ nodes: 3, seed: 51 })
   sdk = new RigSdk(cluster)
   kv = await sdk.connect('ada')
 }
@@ -419,39 +417,6 @@ describe('a write of a document that is sent again', () => {
     assert((await send(id)).equals(first))
     assert.equal((await run(kv.getJson<{ n: number }>('doc')))!.n, 13)
     await cluster.assertEqualReplicas(cluster.node(1).shardOf('doc'))
-    cluster.assertHealthy()
-  })
-})
-
-describe('documents and the edit loop below cluster version 9', () => {
-  it('fail with UNIMPLEMENTED until the last node is upgraded', async () => {
-    await start(releaseAt(8))
-    for (const id of [1, 2]) await cluster.install(id, RELEASE)
-    const increment = { op: 'increment', key: 'n', by: 1, ttlMs: 60_000 } as const
-    const calls = [
-      () => kv.put('k', {}),
-      () => kv.patch('k', COUNT),
-      () => kv.read('k'),
-      () => kv.transactOnce({ compare: [{ key: 'k', is: '=', value: {} }], then: [] }),
-      () => kv.increment('n', 1, { ttlMs: 60_000 }),
-      () => kv.transactOnce({ then: [increment] }),
-      () => kv.put('k', ['a'], { actor: 'bob' }),
-      () => kv.listPop('k', { actor: 'bob' }),
-      () => kv.transact((tx) => tx.delete('k'), { actor: 'bob' }),
-    ]
-    for (const call of calls) {
-      const { code, message } = await sdk.errorOf(call())
-      assert.equal(code, 'UNIMPLEMENTED', call.toString())
-      assert.match(message, /requires cluster version 9/)
-    }
-    assert.deepEqual(await run(kv.getMany(['k', 'n'])), [undefined, undefined])
-    assert.equal((await run(kv.put('old', 'a', { actor: 'ada' }))).context, undefined)
-    assert.equal(await run(kv.update<string>('old', (text) => `${text!}b`)), 'ab')
-    await cluster.install(3, RELEASE)
-    const isRaised = () =>
-      cluster.running.every(({ node }) => node.cluster.view.clusterVersion.number >= 9)
-    await cluster.time.until(isRaised, 'version 9 on every node')
-    for (const call of calls) await run<unknown>(call())
     cluster.assertHealthy()
   })
 })

@@ -1,8 +1,6 @@
 /** Patches with `ifExists`, on three nodes. */
 import assert from 'node:assert/strict'
-import { RELEASE } from '../../../src/base/release.ts'
 import type { Client } from '../../../src/client/api/client.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -17,8 +15,8 @@ describe('a patch with ifExists', () => {
   const run = <Result>(promise: Promise<Result>) => cluster.waitFor(promise)
   const codeOf = async (call: Promise<unknown>) => (await sdk.errorOf(call)).code
 
-  async function start(release = RELEASE): Promise<void> {
-    cluster = await RigCluster.started({ nodes: 3, release })
+  async function start(): Promise<void> {
+    cluster = await RigCluster.started({ nodes: 3 })
     sdk = new RigSdk(cluster)
     kv = await sdk.connect('ada')
   }
@@ -90,15 +88,5 @@ describe('a patch with ifExists', () => {
     await run(kv.delete('k'))
     assert.equal((await run(client.ask(accepted))).written!.timestamp, written!.timestamp)
     assert.equal(await run(kv.get('k')), undefined)
-  })
-
-  it('is refused below cluster version 10', async () => {
-    await start(releaseAt(9))
-    for (const call of callsOn('k', 'other').slice(0, 4))
-      assert.equal(await codeOf(call()), 'UNIMPLEMENTED')
-    const client = cluster.client(1)
-    const patch = { header: client.header(), key: Buffer.from('k'), mergePatchIfExists: '{}' }
-    assert.equal(await codeOf(client.ask({ patch })), 'UNIMPLEMENTED')
-    assert.deepEqual(await run(kv.getMany(['k', 'other'])), [undefined, undefined])
   })
 })

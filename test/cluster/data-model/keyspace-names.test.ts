@@ -7,7 +7,6 @@ import {
   dropKeyspace,
   renameKeyspace,
 } from '../../../src/server/services/admin/keyspaces.ts'
-import { releaseAt } from '../rig/releases.ts'
 import type { RigClient } from '../rig/rig-client.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -261,14 +260,5 @@ describe('a name that passes to another keyspace', () => {
     await run(kv.listAppend('jobs', ['resize'], { keyspace }))
     assert.equal(await cluster.waitFor(waiting, 1000), 'resize')
     assert.equal(formerHolders(cluster.node(1).node.cluster.view).get(keyspace)?.length, 1)
-  })
-
-  it('is not recorded below cluster version 8', async () => {
-    await start({ release: releaseAt(7) })
-    await swap()
-    const { view } = cluster.node(1).node.cluster
-    assert.equal(formerHolders(view).size, 0)
-    await drop('old')
-    assert.deepEqual(Object.keys(view.droppedNamed('old')!), ['id', 'name', 'droppedAt'])
   })
 })

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
 import type { Transaction } from '../../../src/client/api/transactions/transaction.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -40,7 +39,7 @@ async function scanned(options: object): Promise<string[]> {
 
 describe('arguments of list methods and scans', () => {
   before(async () => {
-    cluster = await RigCluster.started({ nodes: 3, seed: 39, release: releaseAt(7) })
+    cluster = await RigCluster.started({ nodes: 3, seed: 39 })
     sdk = new RigSdk(cluster)
     kv = await sdk.connect('ada')
     for (const key of ['l', '{p}1', '{p}2', '{p}3']) await cluster.waitFor(kv.put(key, LIST))

@@ -1,7 +1,6 @@
 /** Old versions of a long list, read through every client API while the cluster changes. */
 import assert from 'node:assert/strict'
 import type { ShardId } from '../../../src/base/ids.ts'
-import { RELEASE } from '../../../src/base/release.ts'
 import { BackupClient } from '../../../src/client/api/admin/backup-client.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
@@ -10,7 +9,6 @@ import { checkShard } from '../../../src/server/services/admin/shard-checks.ts'
 import { isDelta } from '../../../src/shard/rows/delta-rows.ts'
 import { tableBounds } from '../../../src/shard/rows/keys.ts'
 import type { ListValue } from '../../../src/versions/value.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { exportAll, opened, rigTransport, totalsOf } from '../rig/rig-backup.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
@@ -153,20 +151,6 @@ describe('a long list in a cluster', () => {
     const report = await check(started.check!)
     assert.deepEqual([report.state, report.versions], ['done', versions.length + 1])
     assert.deepEqual(report.differences ?? [], [])
-  })
-
-  it('is stored as deltas only once every node can read them', async () => {
-    await start({ release: releaseAt(6) })
-    for (const id of [1, 2]) await cluster.install(id, RELEASE)
-    await cluster.time.pass(20_000)
-    await edit(4)
-    assert.equal(await deltasOf(cluster.node(1)), 0)
-    await cluster.install(3, RELEASE)
-    await cluster.time.pass(30_000)
-    await edit(4)
-    assert.equal(await deltasOf(cluster.node(1)), 4)
-    await assertAllReadable()
-    await cluster.assertEqualReplicas(shard())
   })
 
   it('returns the same element to a retried pop after later edits', async () => {

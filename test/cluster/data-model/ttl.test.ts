@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
 import type { Operation } from '../../../src/client/api/writes/operations.ts'
 import type { wire } from '../../../src/net/wire/protobuf.ts'
-import { releaseAt } from '../rig/releases.ts'
 import type { RigClient } from '../rig/rig-client.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -21,8 +20,8 @@ let keys: string[]
 const run = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
 const codeOf = async (call: Promise<unknown>): Promise<string> => (await sdk.errorOf(call)).code
 
-async function start(version: number): Promise<void> {
-  cluster = await RigCluster.started({ nodes: 3, seed: 4, release: releaseAt(version) })
+async function start(): Promise<void> {
+  cluster = await RigCluster.started({ nodes: 3, seed: 4 })
   sdk = new RigSdk(cluster)
   kv = await sdk.connect('ada')
   raw = cluster.client(1)
@@ -42,7 +41,7 @@ async function rawPut(fields: wire.PutRequest.$Properties): Promise<string | und
 }
 
 describe('the expiry of a put', () => {
-  before(() => start(8))
+  before(start)
   afterEach(() => cluster.assertHealthy())
 
   it('counts a TTL from the timestamp of a put, batch or single-shard transaction', async () => {
@@ -114,15 +113,5 @@ describe('the expiry of a put', () => {
       await run(kv.put('past', 1n, { expiry }))
       assert.equal(await run(kv.get('past')), undefined)
     }
-  })
-})
-
-describe('a TTL below cluster version 8', () => {
-  it('uses the expiry that the client computed, and fails without one', async () => {
-    await start(7)
-    const expected = kv.dispatcher.clusterClock.now() + TTL_MICROS
-    await run(kv.put('k', 1n, { ttlMs }))
-    assert.equal((await run(kv.get('k')))?.expiry, expected)
-    assert.equal(await rawPut({ ttlMicros: TTL_MICROS }), 'UNIMPLEMENTED')
   })
 })

@@ -1,11 +1,9 @@
 /** `resolve` reports whether a conditional write took effect, not whether it was evaluated. */
 import assert from 'node:assert/strict'
-import type { Release } from '../../../src/base/release.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { WorkQueue } from '../../../src/client/index.ts'
 import { isOutcomeUnknown, type UnresolvedOperation } from '../../../src/client/wire/errors.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -18,9 +16,9 @@ describe('the outcome of a conditional write', () => {
 
   const run = <Value>(promise: Promise<Value>): Promise<Value> => cluster.waitFor(promise)
 
-  async function start(release?: Release): Promise<void> {
+  async function start(): Promise<void> {
     const settings = { initialShards: 3, replicas: 1 }
-    cluster = await RigCluster.started({ nodes: 1, settings, ...(release && { release }) })
+    cluster = await RigCluster.started({ nodes: 1, settings })
     sdk = new RigSdk(cluster)
     kv = await sdk.connect('ada')
     await run(kv.get('connected'))
@@ -89,14 +87,6 @@ describe('the outcome of a conditional write', () => {
     })
   })
 
-  it('is aborted for a false condition below cluster version 10', async () => {
-    await start(releaseAt(9))
-    const then = [{ op: 'put', key: 'k', value: 'v' } as const]
-    const compare = [{ key: 'k', exists: true }]
-    const { id, keys } = await inDoubt('responses', () => kv.transactOnce({ compare, then }))
-    assert.deepEqual(await run(kv.resolve({ id, keys })), { outcome: 'aborted' })
-  })
-
   it('is committed for a deletion in batches only if no key is left', async () => {
     await start()
     const { gateway } = cluster.node(1).node.requests
@@ -128,35 +118,18 @@ describe('the outcome of a conditional write', () => {
     assert.deepEqual(await lostBatch([], deleteRange), ['committed', false])
   })
 
-  /** Before release 0.10.0, a node reported no branch. */
-  function hideBranches(): void {
-    const { gateway } = cluster.node(1).node.requests
-    const request = gateway.request.bind(gateway)
-    gateway.request = (from, message, ...rest) => {
-      if (message.resolve && !Object.hasOwn(from, 'respond')) {
-        const respond = from.respond.bind(from)
-        from.respond = (id, { resolve, ...other }) =>
-          respond(id, resolve ? { resolve: { ...resolve, succeeded: null } } : other)
-      }
-      request(from, message, ...rest)
-    }
-  }
-
-  for (const nodes of ['current', 'at version 9', 'of release 0.9']) {
-    it(`is committed only for an enqueue that added its job (nodes ${nodes})`, async () => {
-      await start(nodes === 'current' ? undefined : releaseAt(9))
-      if (nodes === 'of release 0.9') hideBranches()
-      const queue = new WorkQueue(kv, 'mail')
-      const added = await inDoubt('responses', () => queue.enqueue('in time'))
-      assert.equal((await run(kv.resolve(added))).outcome, 'committed')
-      const worker = new WorkQueue(await sdk.connect('worker'), 'mail')
-      const tooLate = await inDoubt(
-        'requests',
-        () => queue.enqueue('behind the floor'),
-        async () => assert.equal((await run(worker.receive()))?.payload, 'in time'),
-      )
-      assert.equal((await run(kv.resolve(tooLate))).outcome, 'aborted')
-      assert.equal(await run(worker.receive()), undefined)
-    })
-  }
+  it('is committed only for an enqueue that added its job', async () => {
+    await start()
+    const queue = new WorkQueue(kv, 'mail')
+    const added = await inDoubt('responses', () => queue.enqueue('in time'))
+    assert.equal((await run(kv.resolve(added))).outcome, 'committed')
+    const worker = new WorkQueue(await sdk.connect('worker'), 'mail')
+    const tooLate = await inDoubt(
+      'requests',
+      () => queue.enqueue('behind the floor'),
+      async () => assert.equal((await run(worker.receive()))?.payload, 'in time'),
+    )
+    assert.equal((await run(kv.resolve(tooLate))).outcome, 'aborted')
+    assert.equal(await run(worker.receive()), undefined)
+  })
 })

@@ -131,14 +131,6 @@ describe('the last low-water marks', () => {
     await cluster.waitFor(kv.close())
     assert.equal(Math.round(cluster.time.nowMs - startMs), 250)
   })
-
-  it('are not sent before the cluster version that has them', async () => {
-    await start({ release: releaseAt(FEATURES.lastMarks.since - 1) })
-    const kv = await sdk.connect('early')
-    await store(kv)
-    await cluster.waitFor(kv.close())
-    assert.equal(await settled(), ROWS)
-  })
 })
 
 describe('unknown outcomes that never stop', () => {

@@ -1,8 +1,6 @@
 /** A write that reuses an operation id is stored or refused, and never taken for a retry. */
 import assert from 'node:assert/strict'
-import { RELEASE } from '../../../src/base/release.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
-import { releaseAt } from '../rig/releases.ts'
 import type { RigClient } from '../rig/rig-client.ts'
 import { keysOfShards, RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 
@@ -280,28 +278,5 @@ describe('an operation id that is used for a second request', () => {
     const at = await ask(first, { put: { header, key: a, value: { json: '{"x":1,"y":2}' } } })
     const put = { header, keyspace: 'default', key: a, value: { json: '{ "y": 2, "x": 1 }' } }
     assert.equal(await ask(second, { batchPut: { puts: [{ ...put, actor: 'ada' }] } }), at)
-  })
-
-  it('deduplicates a retry across the upgrade to request hashes', async () => {
-    await start({ release: releaseAt(9) })
-    const longLived = (): Header => {
-      const { id } = first.header()
-      return { id: { ...id, expiry: id!.expiry! + 400_000_000 } }
-    }
-    const sent = []
-    for (const request of requests()) {
-      const body = request(longLived())
-      sent.push({ body, at: await ask(first, body) })
-    }
-    // Release 0.9 could not read a record with a hash.
-    for (const shard of cluster.shards) {
-      const { outcomes, lastTimestamp } = cluster.leader(shard).replica.machine.internals
-      assert(outcomes.views(lastTimestamp).every(({ outcome }) => !('requestHash' in outcome)))
-    }
-    for (const { id } of cluster.all) await cluster.install(id, RELEASE)
-    const isUpgraded = () =>
-      cluster.running.every(({ node }) => node.cluster.view.clusterVersion.number >= 10)
-    await cluster.time.until(isUpgraded, 'version 10')
-    for (const { body, at } of sent) assert.equal(await ask(second, body), at)
   })
 })

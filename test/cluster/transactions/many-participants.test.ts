@@ -1,14 +1,9 @@
 /** Transactions on more shards than the 64 that releases before 0.11.0 allow by default. */
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../../src/base/features.ts'
-import { RELEASE } from '../../../src/base/release.ts'
-import { releaseAt } from '../rig/releases.ts'
-import { RigAdmin } from '../rig/rig-admin.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
 const SHARDS = 192
-const OLDER = releaseAt(FEATURES.manyParticipants.since - 1)
 /** The first bytes of three commands. */
 const [PREPARE, COMMIT, RESOLVE] = [2, 3, 5]
 
@@ -16,13 +11,12 @@ describe('a transaction on many shards', () => {
   let cluster: RigCluster
   let keys: string[]
 
-  async function start(nodes: number, settings = {}, release = RELEASE): Promise<void> {
+  async function start(nodes: number): Promise<void> {
     // The participants of a transaction must be on different nodes.
     cluster = await RigCluster.started({
       spreadLeaders: true,
       nodes,
-      release,
-      settings: { initialShards: SHARDS, ...settings },
+      settings: { initialShards: SHARDS },
     })
     keys = [...keysOfShards(cluster).values()]
   }
@@ -39,14 +33,6 @@ describe('a transaction on many shards', () => {
     const kv = await new RigSdk(cluster).connect('reader')
     const entries = await cluster.waitFor(Promise.all(keys.map((key) => kv.get(key))))
     return [...new Set(entries.map((entry) => String(entry?.value as bigint | undefined)))]
-  }
-
-  async function upgrade(): Promise<void> {
-    await cluster.install(1, RELEASE)
-    const { cluster: state } = cluster.node(1).node
-    const isRaised = () => state.view.clusterVersion.number === RELEASE.supported.newest
-    await cluster.time.until(isRaised, 'the new cluster version', 120_000)
-    await cluster.ready()
   }
 
   it('commits by default, and does not fill the outcome tables with its lists', async () => {
@@ -68,21 +54,6 @@ describe('a transaction on many shards', () => {
       })
     await cluster.waitFor(Promise.all([add(), add(), add()]))
     assert.deepEqual(await distinctValues(), ['3'])
-  })
-
-  it('commits in a cluster of an older release once that is upgraded', async () => {
-    await start(1, { initialShards: 65 }, OLDER)
-    await assert.rejects(cluster.waitFor(incrementAll()), { code: 'TXN_TOO_LARGE' })
-    await upgrade()
-    await cluster.waitFor(incrementAll())
-  })
-
-  it('stays above a limit that an administrator set before the upgrade', async () => {
-    await start(1, { initialShards: 3 }, OLDER)
-    const settings = [{ name: 'transactionParticipants', value: 2 }]
-    await cluster.waitFor(new RigAdmin(cluster).call('ChangeSettings', { settings }))
-    await upgrade()
-    await assert.rejects(cluster.waitFor(incrementAll()), { code: 'TXN_TOO_LARGE' })
   })
 
   for (const [lost, expected] of [

@@ -11,7 +11,6 @@ import {
 } from '../../../src/client/index.ts'
 import { runs } from '../../properties.ts'
 import { OrderedData } from '../rig/ordered-data.ts'
-import { releaseAt } from '../rig/releases.ts'
 
 interface Item {
   n: number
@@ -108,7 +107,6 @@ async function outcomeOf({ stored, steps }: Case, removal: 'put' | 'delete'): Pr
 for (const [where, options] of [
   ['on one shard', { settings: { initialShards: 1 } }],
   ['on twelve shards', { settings: { initialShards: 12 } }],
-  ['without contexts, at cluster version 12', { release: releaseAt(12) }],
 ] as const) {
   describe(`a put with an expiry in a transaction, ${where}`, () => {
     before(async () => {
@@ -120,10 +118,7 @@ for (const [where, options] of [
     afterEach(() => data.cluster.assertHealthy())
 
     it('cannot be told from a delete if the expiry has passed', async () => {
-      const property = fc.asyncProperty(aCase, async ({ stored, steps }) => {
-        // A shard of release 0.12 compares such a put as it does any other.
-        const blind = steps.map((step) => ({ ...step, context: 'none' }))
-        const drawn = { stored, steps: 'release' in options ? blind : steps }
+      const property = fc.asyncProperty(aCase, async (drawn) => {
         const deleted = await data.run(outcomeOf(drawn, 'delete'))
         assert.deepEqual(await data.run(outcomeOf(drawn, 'put')), deleted)
       })

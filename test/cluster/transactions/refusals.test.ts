@@ -4,8 +4,6 @@ import type { ErrorCode } from '../../../src/base/errors.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import type { Transaction } from '../../../src/client/index.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
-import { TransactionCall } from '../../../src/server/gateway/txn/transaction-call.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -38,13 +36,12 @@ describe('a refused transaction', () => {
 
   const run = <Result>(promise: Promise<Result>) => cluster.waitFor(promise)
 
-  async function start(version: number): Promise<void> {
+  async function start(): Promise<void> {
     // The participants of a transaction must be on different nodes.
     cluster = await RigCluster.started({
       nodes: 3,
       spreadLeaders: true,
       seed: 78,
-      release: releaseAt(version),
     })
     sdk = new RigSdk(cluster)
     kv = await sdk.connect('ada')
@@ -112,98 +109,77 @@ describe('a refused transaction', () => {
 
   afterEach(() => cluster.assertHealthy())
 
-  it('runs again if its reads have changed, also if the gateway is of version 11', async () => {
-    await start(11)
-    const { prototype } = TransactionCall
-    const original = Object.getOwnPropertyDescriptor(prototype, 'respondAborted')!
-    prototype.respondAborted = function (error) {
-      this.respondRejected(error)
-    }
-    try {
-      await assertRefusedOnlyOnCurrentReads()
-    } finally {
-      Object.defineProperty(prototype, 'respondAborted', original)
+  before(start)
+
+  it('runs again if its reads have changed, and otherwise fails', () =>
+    assertRefusedOnlyOnCurrentReads())
+
+  it('fails without starving while others queue for a key that it has read', assertNoStarvation)
+
+  it('gets its refusal again when it is resent, unless its reads have changed', async () => {
+    await run(Promise.all([kv.put(keys.read, 1n), kv.put(keys.written, 'taken')]))
+    const { client, commit } = await creation()
+    const resent = { ...commit, header: { ...commit.header, resent: true } }
+    await assert.rejects(run(client.ask({ commit })), { code: 'CONFLICT' })
+    await assert.rejects(run(client.ask({ commit: resent })), { code: 'CONFLICT' })
+    await run(kv.put(keys.read, 2n))
+    await assert.rejects(run(client.ask({ commit: resent })), { code: 'RETRY' })
+  })
+
+  it('must run again if a value that it has locked expires before the refusal', async () => {
+    await run(Promise.all([kv.put(keys.read, 1n, { ttlMs: 500 }), kv.delete(keys.written)]))
+    const { client, commit } = await creation()
+    const rival = cluster.client((gateway % 3) + 1)
+    cluster.network.tap = ({ from, request }) => (request && from === gateway ? 'hold' : 'pass')
+    const refused = assert.rejects(client.ask({ commit }), { code: 'RETRY' })
+    await cluster.time.pass(600)
+    await run(rival.put(keys.written, 'after the expiry'))
+    cluster.network.tap = () => 'pass'
+    cluster.network.release()
+    await run(refused)
+  })
+
+  it('with a condition gets its refusal again when it is sent twice', async () => {
+    await run(Promise.all([kv.put(keys.read, 1n), kv.put(keys.written, 'taken')]))
+    const { client, commit } = await creation()
+    const { RELATION_EQUAL: relation } = wire.Compare.Relation
+    const compare = [{ key: Buffer.from(keys.read), relation, exists: true }]
+    for (const resent of [false, false, true]) {
+      const transact = { header: { ...commit.header, resent }, compare, then: commit.writes }
+      await assert.rejects(run(client.ask({ transact })), { code: 'CONFLICT' })
     }
   })
 
-  it('does not starve at cluster version 11 if the gateway has validated it', async () => {
-    await start(11)
-    await assertNoStarvation()
+  it('with a condition is not refused when resent if the compared value had expired', async () => {
+    await run(Promise.all([kv.put(keys.read, 1n, { ttlMs: 500 }), kv.delete(keys.written)]))
+    const { client, commit } = await creation()
+    const rival = cluster.client((gateway % 3) + 1)
+    const { RELATION_EQUAL: relation } = wire.Compare.Relation
+    const compare = [{ key: Buffer.from(keys.read), relation, exists: true }]
+    const send = (resent: boolean) =>
+      client.ask({
+        transact: { header: { ...commit.header, resent }, compare, then: commit.writes },
+      })
+    cluster.network.tap = ({ from, request }) => (request && from === gateway ? 'hold' : 'pass')
+    const refused = assert.rejects(send(false), { code: 'RETRY' })
+    await cluster.time.pass(600)
+    await run(rival.put(keys.written, 'after the expiry'))
+    cluster.network.tap = () => 'pass'
+    cluster.network.release()
+    await run(refused)
+    await assert.rejects(run(send(true)), { code: 'RETRY' })
   })
 
-  describe('at the current version', () => {
-    before(() => start(12))
-
-    it('runs again if its reads have changed, and otherwise fails', () =>
-      assertRefusedOnlyOnCurrentReads())
-
-    it('fails without starving while others queue for a key that it has read', assertNoStarvation)
-
-    it('gets its refusal again when it is resent, unless its reads have changed', async () => {
-      await run(Promise.all([kv.put(keys.read, 1n), kv.put(keys.written, 'taken')]))
-      const { client, commit } = await creation()
-      const resent = { ...commit, header: { ...commit.header, resent: true } }
-      await assert.rejects(run(client.ask({ commit })), { code: 'CONFLICT' })
-      await assert.rejects(run(client.ask({ commit: resent })), { code: 'CONFLICT' })
-      await run(kv.put(keys.read, 2n))
-      await assert.rejects(run(client.ask({ commit: resent })), { code: 'RETRY' })
-    })
-
-    it('must run again if a value that it has locked expires before the refusal', async () => {
-      await run(Promise.all([kv.put(keys.read, 1n, { ttlMs: 500 }), kv.delete(keys.written)]))
-      const { client, commit } = await creation()
-      const rival = cluster.client((gateway % 3) + 1)
-      cluster.network.tap = ({ from, request }) => (request && from === gateway ? 'hold' : 'pass')
-      const refused = assert.rejects(client.ask({ commit }), { code: 'RETRY' })
-      await cluster.time.pass(600)
-      await run(rival.put(keys.written, 'after the expiry'))
-      cluster.network.tap = () => 'pass'
-      cluster.network.release()
-      await run(refused)
-    })
-
-    it('with a condition gets its refusal again when it is sent twice', async () => {
-      await run(Promise.all([kv.put(keys.read, 1n), kv.put(keys.written, 'taken')]))
-      const { client, commit } = await creation()
-      const { RELATION_EQUAL: relation } = wire.Compare.Relation
-      const compare = [{ key: Buffer.from(keys.read), relation, exists: true }]
-      for (const resent of [false, false, true]) {
-        const transact = { header: { ...commit.header, resent }, compare, then: commit.writes }
-        await assert.rejects(run(client.ask({ transact })), { code: 'CONFLICT' })
-      }
-    })
-
-    it('with a condition is not refused when resent if the compared value had expired', async () => {
-      await run(Promise.all([kv.put(keys.read, 1n, { ttlMs: 500 }), kv.delete(keys.written)]))
-      const { client, commit } = await creation()
-      const rival = cluster.client((gateway % 3) + 1)
-      const { RELATION_EQUAL: relation } = wire.Compare.Relation
-      const compare = [{ key: Buffer.from(keys.read), relation, exists: true }]
-      const send = (resent: boolean) =>
-        client.ask({
-          transact: { header: { ...commit.header, resent }, compare, then: commit.writes },
-        })
-      cluster.network.tap = ({ from, request }) => (request && from === gateway ? 'hold' : 'pass')
-      const refused = assert.rejects(send(false), { code: 'RETRY' })
-      await cluster.time.pass(600)
-      await run(rival.put(keys.written, 'after the expiry'))
-      cluster.network.tap = () => 'pass'
-      cluster.network.release()
-      await run(refused)
-      await assert.rejects(run(send(true)), { code: 'RETRY' })
-    })
-
-    it('does not throw the error of its function if its reads cannot be validated', async () => {
-      const own = new Error('sold out')
-      const body = async (tx: Transaction): Promise<void> => {
-        await tx.scan({ partitionOf: keys.read })
-        cluster.network.tap = ({ kind }) => (kind === 'session' ? 'hold' : 'pass')
-        throw own
-      }
-      const error = await sdk.errorOf(kv.transact(body, { timeoutMs: 500 }))
-      cluster.network.tap = () => 'pass'
-      cluster.network.release()
-      assert.deepEqual([error.code, error.cause], ['DEADLINE', own])
-    })
+  it('does not throw the error of its function if its reads cannot be validated', async () => {
+    const own = new Error('sold out')
+    const body = async (tx: Transaction): Promise<void> => {
+      await tx.scan({ partitionOf: keys.read })
+      cluster.network.tap = ({ kind }) => (kind === 'session' ? 'hold' : 'pass')
+      throw own
+    }
+    const error = await sdk.errorOf(kv.transact(body, { timeoutMs: 500 }))
+    cluster.network.tap = () => 'pass'
+    cluster.network.release()
+    assert.deepEqual([error.code, error.cause], ['DEADLINE', own])
   })
 })

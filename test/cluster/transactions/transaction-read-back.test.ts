@@ -1,12 +1,10 @@
 /** What a transaction reads back is what it commits. */
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../../src/base/features.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { isConflict, json } from '../../../src/client/index.ts'
 import type { AnyValueInput, PutOptions, Transaction } from '../../../src/client/index.ts'
 import { alterKeyspace, createKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -145,29 +143,5 @@ describe('reading back a write in a transaction', () => {
       return tx.getInt('old', { keyspace })
     })
     assert.equal(await run(seen), 161n)
-  })
-
-  it('commits what it has read back in a cluster that merges by earlier rules', async () => {
-    const release = releaseAt(FEATURES.fieldMerges.since - 1)
-    const older = await RigCluster.started({ nodes: 1, seed: 63, release })
-    const client = await new RigSdk(older).connect('ada')
-    for (const [name, edits] of Object.entries<Edits>({
-      ...EDITS,
-      'counter under null': {
-        base: { stats: null },
-        theirs: { stats: { views: 1 } },
-        mine: { stats: { views: 1 } },
-        options: { merge: { '/stats/views': 'counter' } },
-      },
-      'element without its key': {
-        base: { items: [] },
-        theirs: { items: [{ sku: 1, qty: 1 }, { qty: 5 }] },
-        mine: { items: [{ sku: 1, qty: 2 }] },
-        options: { merge: { '/items': 'key:sku' } },
-      },
-    })) {
-      await older.waitFor(save(client, name, edits, true))
-    }
-    older.assertHealthy()
   })
 })

@@ -42,14 +42,6 @@ export const CLOCKS: MutantGroup = {
       caughtBy: { tests: [SKEW] },
     },
     {
-      name: 'skewed-dots-in-old-entries',
-      rule: 'an entry below evaluation version 4 keeps its limit on the date of an offline edit',
-      where: 'src/base/features.ts',
-      find: 'skewedDots: applied(8',
-      put: 'skewedDots: applied(1',
-      caughtBy: { tests: ['test/cluster/clocks/client-time.test.ts'] },
-    },
-    {
       name: 'clock-offset-allowed-once',
       rule: 'two correct clocks may differ by twice the maximum offset',
       where: 'src/base/clock-skew.ts',

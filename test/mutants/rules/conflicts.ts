@@ -134,14 +134,6 @@ export const CONFLICTS: MutantGroup = {
       caughtBy: { tests: [DELETIONS] },
     },
     {
-      name: 'deletions-respected-in-old-entries',
-      rule: 'an entry below evaluation version 8 is evaluated as by release 0.11',
-      where: 'src/versions/evaluation-rules.ts',
-      find: 'respectsDeletions: FEATURES.seenDeletions',
-      put: 'respectsDeletions: FEATURES.documents',
-      caughtBy: { tests: [DELETIONS] },
-    },
-    {
       name: 'expired-put-merged',
       rule: 'a put whose expiry has passed conflicts as a delete does',
       where: 'src/versions/deletions.ts',
@@ -150,27 +142,11 @@ export const CONFLICTS: MutantGroup = {
       caughtBy: { tests: [ACTUAL] },
     },
     {
-      name: 'expired-put-deletes-in-old-entries',
-      rule: 'an entry below evaluation version 9 is evaluated as by release 0.12',
-      where: 'src/versions/evaluation-rules.ts',
-      find: 'deletesExpiredPuts: FEATURES.actualDeletions',
-      put: 'deletesExpiredPuts: FEATURES.seenDeletions',
-      caughtBy: { tests: [ACTUAL] },
-    },
-    {
       name: 'expiry-removes-unseen-write',
       rule: 'a put whose expiry has passed removes no value that its writer has missed',
       where: 'src/versions/evaluate.ts',
       find: 'if (takesEffect && rules.expiresUnseenWrite(input, head)) {',
       put: 'if (!takesEffect && rules.expiresUnseenWrite(input, head)) {',
-      caughtBy: { tests: [ACTUAL] },
-    },
-    {
-      name: 'unseen-writes-spared-in-old-entries',
-      rule: 'an entry below evaluation version 10 is evaluated as by release 0.13',
-      where: 'src/base/features.ts',
-      find: 'seenExpiries: applied(14',
-      put: 'seenExpiries: applied(13',
       caughtBy: { tests: [ACTUAL] },
     },
     {
@@ -268,14 +244,6 @@ export const CONFLICTS: MutantGroup = {
       find: 'change > most || change < least',
       put: 'change < least',
       caughtBy: { tests: ['test/versions/merge-list.test.ts'] },
-    },
-    {
-      name: 'old-entries-merge-anew',
-      rule: 'a log entry is merged by the rules of its evaluation version',
-      where: 'src/base/features.ts',
-      find: 'correctedMerges: applied(8',
-      put: 'correctedMerges: applied(1',
-      caughtBy: { tests: [LATE] },
     },
     {
       name: 'ttl-from-prepare',

@@ -190,14 +190,6 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       caughtBy: { tests: [EDIT_LOOP] },
     },
     {
-      name: 'call-option-silently-ignored',
-      rule: 'the SDK sends no option that an older node would ignore',
-      where: 'src/base/features.ts',
-      find: 'writeOptions: gated(9',
-      put: 'writeOptions: gated(0',
-      caughtBy: { tests: [CLUSTER] },
-    },
-    {
       name: 'document-in-an-older-error',
       rule: 'an older SDK finds no document in an error',
       where: 'src/server/gateway/shared/context.ts',

@@ -20,14 +20,6 @@ export const KEYSPACES: MutantGroup = {
       caughtBy: { tests: [NAMES] },
     },
     {
-      name: 'former-names-before-version-8',
-      rule: 'former names are recorded only from cluster version 8',
-      where: 'src/base/features.ts',
-      find: 'formerNames: gated(8',
-      put: 'formerNames: gated(7',
-      caughtBy: { tests: [NAMES] },
-    },
-    {
       name: 'stale-gateway-writes-former-keyspace',
       rule: 'a shard refuses a write that was decoded before its keyspace lost the name',
       where: 'src/server/store/replica/kv-replica.ts',

@@ -88,13 +88,5 @@ export const OUTCOMES_GROUP: MutantGroup = {
       put: 'sent)',
       caughtBy: { tests: [HTTP] },
     },
-    {
-      name: 'request-hashes-before-version-10',
-      rule: 'request hashes are logged only from cluster version 10',
-      where: 'src/base/features.ts',
-      find: 'requestHashes: gated(10',
-      put: 'requestHashes: gated(9',
-      caughtBy: { tests: [REUSED] },
-    },
   ],
 }

@@ -34,13 +34,6 @@ const MUTANTS: readonly Omit<Mutant, 'caughtBy'>[] = [
     put: 'readAt < 0',
   },
   {
-    name: 'partition-query-before-version-12',
-    rule: 'no node is sent a query that it cannot decode',
-    where: 'src/server/gateway/read/reads.ts',
-    find: "'partitionQueries'",
-    put: "'collections'",
-  },
-  {
     name: 'cursor-of-another-partition',
     rule: 'the cursor of a query is valid for one partition',
     where: 'src/net/wire/key-cursor.ts',

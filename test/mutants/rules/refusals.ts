@@ -115,14 +115,6 @@ export const REFUSALS: MutantGroup = {
       caughtBy: CLUSTER,
     },
     {
-      name: 'refusal-of-older-gateway-trusted',
-      rule: 'before cluster version 12, the SDK validates the reads of a refused commit',
-      where: TRANSACT,
-      find: '>= FEATURES.validatedRefusals.since',
-      put: '>= 0',
-      caughtBy: CLUSTER,
-    },
-    {
       name: 'error-thrown-without-validation',
       rule: "a function's error is not thrown if the validation of its reads times out",
       where: TRANSACT,

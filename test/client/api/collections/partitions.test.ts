@@ -11,7 +11,6 @@ import {
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { OrderedMerge } from '../../../../src/server/gateway/read/ordered-merge.ts'
 import { OrderedData } from '../../../cluster/rig/ordered-data.ts'
-import { releaseAt } from '../../../cluster/rig/releases.ts'
 import { RigAdmin } from '../../../cluster/rig/rig-admin.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'
 
@@ -242,18 +241,6 @@ describe('the option partition', () => {
       const { error } = await run(data.cluster.client(1).exchange(request))
       assert.match(error?.message ?? '', /ignores tags/)
     }
-  })
-
-  it('is refused below cluster version 12, as are queries in transactions', async () => {
-    await start({ release: releaseAt(11) })
-    const reads: Promise<unknown>[] = [
-      orders.query('byN', { partition }),
-      orders.count({ partition }),
-      orders.watchQuery('byN', { partition }).next(),
-      data.kv.transact((tx) => orders.count('byN', { tx, partition })),
-      data.kv.transact((tx) => tx.get('k').then(() => orders.query('byN', { tx })), SNAPSHOT),
-    ]
-    await run(Promise.all(reads.map((read) => assert.rejects(read, /cluster version 12/))))
   })
 })
 
