@@ -163,6 +163,34 @@ const LAYERS = {
   },
 }
 
+// The files of src/migrations/ that belong to the server's layer. The others belong to the cores'.
+const SERVER_MIGRATIONS = '^src/migrations/(cluster|directory)\\.ts$'
+
+// Who may import each file of src/migrations/.
+const MIGRATIONS = {
+  'shard-entries': [
+    'versions/(merge-list|merge-text|operations|types/type|write-input)',
+    'shard/(entries/command-codec|reads/validation)',
+    'shard/evaluation/(compare|entry-context|evaluate-operation)',
+    'server/(gateway/txn/transaction-plan|gateway/txn/transactions|store/replica/gc-points)',
+    'client/api/(offline/offline-order|offline/offline-redo|transactions/overlay)',
+  ],
+  'older-writes': ['versions/(evaluate|new-version)'],
+  'older-documents': ['versions/json/merge'],
+  'placement-commands': [
+    'placement/commands/apply-(access|backups|cluster|tasks)',
+    'placement/commands/(cluster-version|command|keyspace-events)',
+    'placement/(map/cluster-view|map/name-history|state/enforced-rule|state/group-size)',
+    'server/store/placement/placement-replica',
+  ],
+  'placement-settings': [
+    'placement/(commands/apply-cluster|commands/cluster-version|map/cluster-view|scheduler/split-size)',
+  ],
+  formats: ['placement/commands/command', 'server/store/placement/placement-row'],
+  cluster: ['server/.*'],
+  directory: ['server/.*', 'storage/data-directory'],
+}
+
 /** The path pattern of a layer. */
 function pathOf(folder, layer) {
   if (layer === '') return `^src/${folder}/[^/]+$`
@@ -176,7 +204,7 @@ module.exports = {
       name: `${folder}-imports-only-${allowed.join('-') || 'nothing'}`,
       severity: 'error',
       from: { path: `^src/${folder}/` },
-      to: { path: '^src/', pathNot: `^src/(${[folder, ...allowed].join('|')})/` },
+      to: { path: '^src/', pathNot: `^src/(${[folder, ...allowed, 'migrations'].join('|')})/` },
     })),
     ...Object.entries(LAYERS).flatMap(([folder, layers]) =>
       Object.entries(layers).map(([layer, allowed]) => ({
@@ -189,10 +217,36 @@ module.exports = {
         },
       })),
     ),
+    ...Object.entries(MIGRATIONS).map(([file, importers]) => ({
+      name: `only-listed-files-import-migrations-${file}`,
+      severity: 'error',
+      from: { pathNot: ['^src/migrations/', ...importers.map((each) => `^src/${each}\\.ts$`)] },
+      to: { path: `^src/migrations/${file}\\.ts$` },
+    })),
+    {
+      name: 'every-migration-lists-its-importers',
+      severity: 'error',
+      from: { pathNot: '^src/migrations/' },
+      to: { path: `^src/migrations/(?!(${Object.keys(MIGRATIONS).join('|')})\\.ts$)` },
+    },
+    {
+      name: 'migrations-of-the-cores-import-only-cores',
+      severity: 'error',
+      from: { path: '^src/migrations/', pathNot: SERVER_MIGRATIONS },
+      to: {
+        path: [
+          `^src/(?!(${[...TABLE.placement, 'placement', 'migrations'].join('|')})/)`,
+          SERVER_MIGRATIONS,
+        ],
+      },
+    },
     {
       name: 'cores-do-no-io',
       severity: 'error',
-      from: { path: '^src/(raft|txn|shard|placement|versions)/' },
+      from: {
+        path: '^src/(raft|txn|shard|placement|versions|migrations)/',
+        pathNot: SERVER_MIGRATIONS,
+      },
       to: { dependencyTypes: ['core'] },
     },
     {

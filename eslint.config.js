@@ -1,6 +1,13 @@
 import tseslint from 'typescript-eslint'
 
-const CORES = ['src/raft/**', 'src/txn/**', 'src/shard/**', 'src/placement/**', 'src/versions/**']
+const CORES = [
+  'src/raft/**',
+  'src/txn/**',
+  'src/shard/**',
+  'src/placement/**',
+  'src/versions/**',
+  'src/migrations/**',
+]
 
 const SPREAD_LITERAL = {
   selector: 'ObjectExpression > SpreadElement > ObjectExpression',
@@ -68,6 +75,7 @@ export default tseslint.config(
   {
     // Cores are deterministic: no clock, timers, promises or I/O (docs/internals/architecture.md).
     files: CORES,
+    ignores: ['src/migrations/{cluster,directory}.ts'],
     rules: {
       'no-restricted-globals': [
         'error',

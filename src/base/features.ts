@@ -14,8 +14,8 @@ interface FeatureRow {
 }
 
 /** A feature that changes what a shard computes when it applies an entry. */
-export interface AppliedFeatureRow extends FeatureRow {
-  /** Apply knows only the entry's evaluation version (versions/evaluation-rules.ts). */
+interface AppliedFeatureRow extends FeatureRow {
+  /** Apply knows only the entry's evaluation version (migrations/shard-entries.ts). */
   readonly evaluation: number
 }
 
@@ -133,7 +133,11 @@ export function featureProblem(
   feature: Feature,
   what = 'this',
 ): string | undefined {
-  const { since } = FEATURES[feature]
+  return versionProblem(view, FEATURES[feature].since, what)
+}
+
+/** Why something that needs cluster version `since` is not available yet; undefined if it is. */
+export function versionProblem(view: Versioned, since: number, what = 'this'): string | undefined {
   const { number } = view.clusterVersion
   if (number >= since) return undefined
   const advice = upgradeAdvice(view, since)

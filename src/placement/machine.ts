@@ -11,6 +11,7 @@
 import { assert, unreachable } from '../base/assert.ts'
 import { MalformedBytes } from '../base/bytes.ts'
 import type { KeyspaceId, NodeId, Timestamp } from '../base/ids.ts'
+import { parseRecord } from '../base/parse-record.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
 import { initialCopysets, initialPlacement } from './balance/initial-placement.ts'
 import { changeAccess } from './commands/apply-access.ts'
@@ -49,7 +50,6 @@ import { setClusterVersion } from './commands/cluster-version.ts'
 import { bindOperationIds } from './commands/id-binding.ts'
 import { commandProblem } from './commands/command-check.ts'
 import {
-  parseRecord,
   requireVersion,
   type PlacementCommand,
   type PlacementRejection,
@@ -58,7 +58,6 @@ import {
 import { snapshotProblem } from './map/delta-check.ts'
 import type { Maintenance } from './scheduler/observations.ts'
 import { startRecoveryEpoch, counterJump } from './state/recovery-epoch.ts'
-import { upgradeSnapshot } from './state/format-1.ts'
 import { NO_HISTORY, type KeyspaceHistory } from './state/keyspace-history.ts'
 import type { Operator } from './state/operator.ts'
 import {
@@ -355,15 +354,6 @@ export class PlacementMachine {
         return unreachable(command)
     }
   }
-}
-
-/**
- * Converts a snapshot written by RingKV 0.1.0 to the format of `toSnapshot`.
- * @throws MalformedBytes
- */
-export function snapshotFromFormat1(bytes: Uint8Array, voters: readonly NodeId[]): Buffer {
-  const upgraded = upgradeSnapshot(parseRecord(bytes, 'placement snapshot'), voters)
-  return Buffer.from(JSON.stringify({ ...upgraded, version: SNAPSHOT_VERSION }), 'utf8')
 }
 
 /** Builds a delta with lists sorted by id, so that every replica produces the same one. */

@@ -15,7 +15,8 @@
  * txn/stored-messages.ts).
  *
  * Deletions and expiries add exceptions to each step (deletions.ts). This file applies today's
- * rules. For an older log entry, `writeRulesOf` replaces those that it predates (older-entries.ts).
+ * rules. For an older log entry, `writeRulesOf` replaces those that it predates
+ * (migrations/older-writes.ts).
  */
 import { assert, unreachable } from '../base/assert.ts'
 import type { Timestamp } from '../base/ids.ts'
@@ -35,7 +36,7 @@ import { withoutStoredDelete } from './deletions.ts'
 import { explainConflict, explainUnknown, ownDotOf, type Missed } from './explain.ts'
 import type { MergeBase } from './merge.ts'
 import { keptVersion, mergedVersion, newVersion } from './new-version.ts'
-import { writeRulesOf } from './older-entries.ts'
+import { writeRulesOf } from '../migrations/older-writes.ts'
 import { resolveConflict } from './resolve.ts'
 import { nextStoreDot } from './store-version.ts'
 import { clocksEqual, counterOf, EMPTY_CLOCK, greatestCounter } from './vector-clock.ts'

@@ -1,7 +1,7 @@
 /**
  * The rules of a put or delete that some evaluation version has added. Each function states its
- * rule as it holds today, and does not look at the version. older-entries.ts replaces them for
- * older log entries, so callers get them from `writeRulesOf` there.
+ * rule as it holds today, and does not look at the version. migrations/older-writes.ts replaces
+ * them for older log entries, so callers get them from `writeRulesOf` there.
  */
 import {
   assumesExpiry,

@@ -3,7 +3,7 @@
  * both intents or be a conflict, and those of the last section must succeed.
  */
 import assert from 'node:assert/strict'
-import { NEWEST_RULES, rulesOf, type EvaluationRules } from '../../src/versions/evaluation-rules.ts'
+import { NEWEST_RULES, rulesOf, type EvaluationRules } from '../../src/migrations/shard-entries.ts'
 import { parseRules } from '../../src/versions/json/rules.ts'
 import { mergeValues } from '../../src/versions/merge.ts'
 import type { Value } from '../../src/versions/value.ts'

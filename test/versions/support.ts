@@ -6,7 +6,7 @@ import { keyOfText, keyspaceId, timestamp, type Timestamp } from '../../src/base
 import { decodeContext, encodeContext } from '../../src/versions/context.ts'
 import { evaluateWrite, type Evaluation } from '../../src/versions/evaluate.ts'
 import { parseRules } from '../../src/versions/json/rules.ts'
-import { NEWEST_RULES, type EvaluationRules } from '../../src/versions/evaluation-rules.ts'
+import { NEWEST_RULES, type EvaluationRules } from '../../src/migrations/shard-entries.ts'
 import type { IncomingWrite, WriteInput } from '../../src/versions/write-input.ts'
 import type { Scalar, Value } from '../../src/versions/value.ts'
 import { INT_MAX, INT_MIN } from '../../src/versions/value.ts'

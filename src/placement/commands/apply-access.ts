@@ -2,7 +2,7 @@
  * Applies RBAC commands: changes to users, roles and token keys. Invariant: at least one user has
  * the root role, because otherwise the cluster could lock out all administrators.
  */
-import { hasFeature } from '../../base/features.ts'
+import { hasRule } from '../../migrations/placement-commands.ts'
 import {
   INITIAL_USER,
   ROLES_MAX,
@@ -60,9 +60,9 @@ export function changeAccess(
   return { ...replyOf(access, encryptedPacketFor(state, change)), changes: { access } }
 }
 
-/** An older node passes on the users of a newer backup whole, and older members drop this field. */
+/** A backup may have a field that members below the rule's version would drop. */
 function knownPartOf({ view }: PlacementState, change: Change<'import'>): Change<'import'> {
-  if (hasFeature(view, 'droppedUsers')) return change
+  if (hasRule(view.clusterVersion, 'importsCertificateTimes')) return change
   return { ...change, users: change.users.map((user) => ({ ...user, certificatesFrom: 0 })) }
 }
 

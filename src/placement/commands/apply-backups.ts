@@ -1,6 +1,6 @@
 /** Applies the commands that protect history for a backup repository and that export metadata. */
 import type { BackupMetadata } from '../../model/backup-metadata.ts'
-import { hasFeature } from '../../base/features.ts'
+import { hasRule } from '../../migrations/placement-commands.ts'
 import { timestamp } from '../../base/ids.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { keyspacesAt, selectedSince } from '../state/keyspace-history.ts'
@@ -67,7 +67,7 @@ function protectBackup(state: PlacementState, command: BackupCommandOf<'protect-
   }
   const except = view.keyspaces().flatMap(({ id }) => (needed.has(id) ? [] : [id]))
   const backedUpTo = Math.max(command.backedUpTo, known?.backup?.backedUpTo ?? 0)
-  const problem = hasFeature(view, 'backupProblems') ? command.problem : undefined
+  const problem = hasRule(view.clusterVersion, 'storesBackupProblems') ? command.problem : undefined
   const record: ProtectedTimestamp = {
     id: known?.id ?? state.next.hold++,
     keyspace: 0,

@@ -1,5 +1,6 @@
 /** Applies cluster-wide commands: bootstrap, creation of the initial shards, and settings. */
-import { FEATURES, hasFeature } from '../../base/features.ts'
+import { hasRule } from '../../migrations/placement-commands.ts'
+import { defaultSettingsAt, versionOfSetting } from '../../migrations/placement-settings.ts'
 import { replicaId, shardId, TOKEN_END } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { InitialMember, Command } from './command.ts'
@@ -10,8 +11,6 @@ import { initialVotersOf, initialGroup } from '../state/initial-group.ts'
 import { mayHoldReplicas, profileOf, type NodeRecord } from '../state/nodes.ts'
 import type { initialPlacement } from '../balance/initial-placement.ts'
 import {
-  defaultSettingsAt,
-  featureOfSetting,
   lifetimeProblem,
   settingsProblem,
   splitSizeProblem,
@@ -76,8 +75,7 @@ export function createInitialShards(
     Math.floor((index * TOKEN_END) / initialShards),
   )
   const rule = enforcedRule(view, cluster.replicas)
-  // Older releases, and replays of their logs, place without regard to the addresses.
-  const known = hasFeature(view, 'sharedMachines')
+  const known = hasRule(view.clusterVersion, 'avoidsSharedMachines')
     ? nodes
     : nodes.map(({ id, labels, capacity }) => ({ id, labels, capacity }))
   const placement = place(starts, known, cluster.replicas, rule)
@@ -102,11 +100,8 @@ export function createInitialShards(
 }
 
 export function setSettings(state: PlacementState, command: Command<'set-settings'>): Outcome {
-  // An older leader logs the command unchecked, and older members reject it.
   const { number } = state.view.clusterVersion
-  const unknown = Object.keys(command.changes).find(
-    (name) => FEATURES[featureOfSetting(name)].since > number,
-  )
+  const unknown = Object.keys(command.changes).find((name) => versionOfSetting(name) > number)
   if (unknown !== undefined) return reject('INVALID_ARGUMENT', `there is no setting ${unknown}`)
   const problem = settingsProblem(command.changes)
   if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)

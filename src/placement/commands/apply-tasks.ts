@@ -2,7 +2,7 @@
  * Applies the commands that start and end tasks. A task and the node intent that it implies change
  * atomically, in one log entry.
  */
-import { hasFeature } from '../../base/features.ts'
+import { hasRule } from '../../migrations/placement-commands.ts'
 import { timestamp, type NodeId, type Timestamp } from '../../base/ids.ts'
 import { setNodeIntent } from './apply-nodes.ts'
 import type { Command } from './command.ts'
@@ -138,8 +138,8 @@ function cancelMoves(
   at: Task['endedAt'],
 ): void {
   if (request.kind !== 'move') return
-  // Older members cancel nothing while splits remain, and all members must agree.
-  if (!hasFeature(view, 'storedPlans') && splitsLeft(request, view.shards).length > 0) return
+  const mayCancelEarly = hasRule(view.clusterVersion, 'cancelsDespiteSplits')
+  if (!mayCancelEarly && splitsLeft(request, view.shards).length > 0) return
   const moves = readyMoves(request, view.shards)
   for (const operator of operators.values()) {
     const { id, shard, action, reason } = operator

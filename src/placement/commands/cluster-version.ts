@@ -15,11 +15,11 @@ import {
 } from '../../base/release.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { Command, PlacementRejection } from './command.ts'
-import { isKnownTo } from './feature-gates.ts'
+import { hasRule } from '../../migrations/placement-commands.ts'
 import { ALWAYS_BOUND } from './id-binding.ts'
 import type { NodeRecord } from '../state/nodes.ts'
 import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
-import { upgradedSettings } from '../state/settings.ts'
+import { upgradedSettings } from '../../migrations/placement-settings.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 
 type SetVersion = Command<'set-cluster-version'>
@@ -103,7 +103,7 @@ export function setClusterVersion({ view }: PlacementState, command: SetVersion)
   if (to === number && command.held === held) return DONE
   const named = to === number ? software : command.software
   // A cluster without shards has not accepted any write yet, so all operation ids can be bound.
-  const bindsAll = view.shards.size === 0 && isKnownTo(to, 'bind-operation-ids')
+  const bindsAll = view.shards.size === 0 && hasRule({ number: to }, 'bindsIds')
   const clusterVersion: ClusterVersion = {
     ...view.clusterVersion,
     number: to,
@@ -141,16 +141,12 @@ export function versionRejection(
   return reject('CONFLICT', message).reply
 }
 
-/**
- * Why a node that supports only `range` cannot register; undefined if it can. The check is skipped
- * at version 1: a placement member that predates cluster versions may exist and would not make it,
- * so the replicas would diverge.
- */
+/** Why a node that supports only `range` cannot register; undefined if it can. */
 export function unsupportedVersionProblem(
   { clusterVersion }: ClusterView,
   range: VersionRange | undefined,
 ): string | undefined {
-  if (clusterVersion.number === 1) return undefined
+  if (!hasRule(clusterVersion, 'checksSupport')) return undefined
   return rangeProblem(range ?? LEGACY_RANGE, clusterVersion)
 }
 

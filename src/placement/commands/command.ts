@@ -10,12 +10,13 @@
 import { isRecord } from '../../base/is-record.ts'
 import { FatalError, type ErrorCode } from '../../base/errors.ts'
 import { MalformedBytes } from '../../base/bytes.ts'
+import { parseRecord } from '../../base/parse-record.ts'
 import { RELEASE, type VersionRange } from '../../base/release.ts'
 import type { Definition } from '../state/collections.ts'
-import { upgradeCommand } from '../state/format-1.ts'
+import { upgradeCommand } from '../../migrations/formats.ts'
 import type { BackupMetadata } from '../../model/backup-metadata.ts'
 import type { BackupCommand } from './backup-command.ts'
-import { isKnownTo } from './feature-gates.ts'
+import { isKnownTo } from '../../migrations/placement-commands.ts'
 import type { AccessChange } from '../state/access.ts'
 import type { ProtectedTimestamp } from '../state/protected-timestamps.ts'
 import type { KeyspaceId, NodeId, ReplicaId, ShardId, Timestamp } from '../../base/ids.ts'
@@ -362,18 +363,6 @@ export function decodeReply(bytes: Uint8Array): PlacementReply {
   requireVersion('placement reply', version, COMMAND_VERSION)
   if (!isRecord(reply)) throw new MalformedBytes('placement reply has no body')
   return reply as unknown as PlacementReply
-}
-
-/** Parses `bytes` as a JSON object. */
-export function parseRecord(bytes: Uint8Array, what: string): Record<string, unknown> {
-  let parsed: unknown
-  try {
-    parsed = JSON.parse(Buffer.from(bytes).toString('utf8'))
-  } catch {
-    throw new MalformedBytes(`${what} is not JSON`)
-  }
-  if (!isRecord(parsed)) throw new MalformedBytes(`${what} is not an object`)
-  return parsed
 }
 
 export function requireVersion(what: string, found: unknown, known: number): void {

@@ -4,7 +4,7 @@ import { withEvents } from '../state/keyspace-history.ts'
 import type { Outcome, PlacementState } from '../state/placement-state.ts'
 import { commandProblem } from './command-check.ts'
 import type { Command, PlacementCommand } from './command.ts'
-import { isKnownTo } from './feature-gates.ts'
+import { hasRule } from '../../migrations/placement-commands.ts'
 
 const KINDS = [
   'create-keyspace',
@@ -25,8 +25,7 @@ export function withKeyspaceEvents(
   evaluate: (command: PlacementCommand) => Outcome,
 ): Outcome {
   const { view, keyspaceHistory: history } = state
-  // Replicas of older software keep no history, and all replicas must have the same state.
-  const keepsHistory = isKnownTo(view.clusterVersion.number, 'export-metadata')
+  const keepsHistory = hasRule(view.clusterVersion, 'recordsKeyspaceEvents')
   if (!keepsHistory || !changesKeyspaces(command) || commandProblem(command) !== undefined) {
     return evaluate(command)
   }

@@ -8,14 +8,15 @@
 import { PLACEMENT_SHARD, type KeyspaceId, type NodeId, type ShardId } from '../../base/ids.ts'
 import { FIRST_VERSION, type ClusterVersion } from '../../base/release.ts'
 import { isVoting, type Descriptor } from '../../shard/descriptor.ts'
-import { isKnownTo } from '../commands/feature-gates.ts'
+import { hasRule } from '../../migrations/placement-commands.ts'
 import { RULES_BEFORE_USERS, type AccessRules } from '../state/access.ts'
 import type { ProtectedTimestamp } from '../state/protected-timestamps.ts'
 import { DROPPED_KEYSPACES_MAX, type DroppedKeyspace, type Keyspace } from '../state/keyspaces.ts'
 import type { LostShard } from '../state/lost-shards.ts'
 import { ShardMap } from './shard-map.ts'
 import type { NodeRecord } from '../state/nodes.ts'
-import { IMPLIED_SETTINGS, storedSettings, type Settings } from '../state/settings.ts'
+import { IMPLIED_SETTINGS, storedSettings } from '../../migrations/placement-settings.ts'
+import type { Settings } from '../state/settings.ts'
 
 /** The changes in the versions after `since`, up to and including `version`. Serialized as JSON. */
 export interface MapDelta {
@@ -234,8 +235,8 @@ export class ClusterView {
     if (this.droppedById.size <= DROPPED_KEYSPACES_MAX) return
     // The highest id must be retained, because `isDropped` depends on it.
     const candidates = this.droppedKeyspaces().slice(0, -1)
-    // Backups need the latest drops. Older software evicts the lowest id, and replicas must agree.
-    if (isKnownTo(this.currentClusterVersion.number, 'protect-backup')) {
+    // Backups need the latest drops.
+    if (hasRule(this.currentClusterVersion, 'evictsEarliestDrop')) {
       candidates.sort((a, b) => a.droppedAt - b.droppedAt)
     }
     this.droppedById.delete(candidates[0]!.id)

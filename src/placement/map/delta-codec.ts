@@ -3,7 +3,8 @@
  * debugging.
  */
 import { MalformedBytes } from '../../base/bytes.ts'
-import { parseRecord, requireVersion } from '../commands/command.ts'
+import { parseRecord } from '../../base/parse-record.ts'
+import { requireVersion } from '../commands/command.ts'
 import { deltaProblem } from './delta-check.ts'
 import type { MapDelta } from './cluster-view.ts'
 

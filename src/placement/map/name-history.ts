@@ -1,5 +1,5 @@
 /** Which keyspaces a name has belonged to. A rename, a drop or a restore can pass a name on. */
-import { hasFeature } from '../../base/features.ts'
+import { hasRule } from '../../migrations/placement-commands.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
 import type { PartitionRule } from '../../model/token.ts'
@@ -23,7 +23,7 @@ export function renamedRecord(
   name: string,
   at: Timestamp,
 ): Keyspace {
-  if (!hasFeature(view, 'formerNames')) return { ...keyspace, name }
+  if (!hasRule(view.clusterVersion, 'keepsFormerNames')) return { ...keyspace, name }
   const formerNames = [...(keyspace.formerNames ?? []), { name: keyspace.name, until: at }]
   return { ...keyspace, name, formerNames: formerNames.slice(-FORMER_NAMES_MAX) }
 }
@@ -34,7 +34,7 @@ export function droppedRecord(
   droppedAt: Timestamp,
 ): DroppedKeyspace {
   const { id, name, partition, formerNames } = keyspace
-  if (!hasFeature(view, 'formerNames')) return { id, name, droppedAt }
+  if (!hasRule(view.clusterVersion, 'keepsFormerNames')) return { id, name, droppedAt }
   return { id, name, droppedAt, partition, ...(formerNames && { formerNames }) }
 }
 

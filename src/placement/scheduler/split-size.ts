@@ -6,7 +6,8 @@
  */
 import { hasFeature } from '../../base/features.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
-import { IMPLIED_SETTINGS, type Settings } from '../state/settings.ts'
+import { IMPLIED_SETTINGS } from '../../migrations/placement-settings.ts'
+import type { Settings } from '../state/settings.ts'
 
 export type SplitSettings = Pick<Settings, 'splitMinBytes' | 'splitMaxBytes' | 'loadSplitReplicas'>
 

@@ -1,7 +1,7 @@
 /**
  * Which failure-domain rule (domain-rule.ts) applies to a cluster, given its nodes and settings.
  */
-import { FEATURES } from '../../base/features.ts'
+import { hasRule } from '../../migrations/placement-commands.ts'
 import { DomainRule } from '../balance/domain-rule.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import type { NodeRecord } from './nodes.ts'
@@ -33,13 +33,8 @@ export function clusterRule(view: RuleInput, replicas: number): DomainRule | und
   return cached.rules.get(replicas)
 }
 
-/**
- * Before the cluster version has the setting, an administrator could not lift the rule, and a dead
- * node keeps the version from rising. The rule therefore starts together with the setting. Apply
- * depends on that too: older releases, and replays of their logs, decide without the rule.
- */
 export function allowsSharing({ settings, clusterVersion }: RuleInput): boolean {
-  return settings.allowSharedDomains === 1 || clusterVersion.number < FEATURES.domainRule.since
+  return settings.allowSharedDomains === 1 || !hasRule(clusterVersion, 'enforcesDomains')
 }
 
 /** The rule that placement must obey; undefined = it only prefers distinct domains. */

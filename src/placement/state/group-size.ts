@@ -1,5 +1,5 @@
 /** The target number of voters in the placement group, and the rule for where they may be. */
-import { hasFeature } from '../../base/features.ts'
+import { hasRule } from '../../migrations/placement-commands.ts'
 import { DomainRule, FAILURE_DOMAIN_LABELS } from '../balance/domain-rule.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { isBeingReplaced, type NodeRecord } from './nodes.ts'
@@ -24,7 +24,7 @@ export function groupSize(
   const voters = view.placement?.replicas.filter(({ role }) => role === 'voter').length ?? 0
   if (!mayGrow && voters <= THREE) return members.length >= THREE ? THREE : 1
   if (domainCount(members) >= FIVE) return FIVE
-  if (replicas >= FIVE && hasFeature(view, 'domainRule')) {
+  if (replicas >= FIVE && hasRule(view.clusterVersion, 'followsReplicationFactor')) {
     const hosts = DomainRule.of(members, FIVE)?.capacity ?? members.length
     if (hosts >= FIVE) return FIVE
   }

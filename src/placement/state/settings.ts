@@ -4,7 +4,6 @@
  * configuration. A change is validated and applied as a whole.
  */
 import { describeValue } from '../../base/describe-value.ts'
-import { FEATURES, type Feature } from '../../base/features.ts'
 import { isInteger } from '../../base/is-integer.ts'
 import { SNAPSHOT_RATE_MIN } from '../../base/rate-limit.ts'
 import { KEY_BYTES_MAX, VALUE_BYTES_DEFAULT, VALUE_BYTES_MAX } from '../../base/size-limits.ts'
@@ -45,47 +44,45 @@ export interface Settings {
   readonly balance: number
   /**
    * 1 = if no other node is available, a replica may go to a host, rack or zone that already has
-   * its share of the shard's replicas; 0 = repair waits instead. Requires cluster version 5.
+   * its share of the shard's replicas; 0 = repair waits instead.
    */
   readonly allowSharedDomains: number
   /**
    * How long a transaction can keep a key reserved by renewing its lease, in milliseconds; 0 =
-   * reservations are disabled. Requires cluster version 7.
+   * reservations are disabled.
    */
   readonly reservationMaxMs: number
   /**
    * The size in bytes above which a shard splits while its nodes have fewer than 16 replicas each.
-   * The split size doubles with every four more. Requires cluster version 9.
+   * The split size doubles with every four more.
    */
   readonly splitMinBytes: number
   /**
-   * The largest split size, in bytes. Set it to `splitMinBytes` for a fixed split size. Requires
-   * cluster version 9.
+   * The largest split size, in bytes. Set it to `splitMinBytes` for a fixed split size.
    */
   readonly splitMaxBytes: number
   /**
-   * A shard splits for load only while its nodes have fewer replicas than this; 0 = never. Requires
-   * cluster version 9.
+   * A shard splits for load only while its nodes have fewer replicas than this; 0 = never.
    */
   readonly loadSplitReplicas: number
   /**
    * The number of other nodes with which a node should share shards at most, on average; 0 = no
-   * bound. Failure domains and balance come first. Requires cluster version 9.
+   * bound. Failure domains and balance come first.
    */
   readonly scatterWidth: number
   /**
    * 0 = shards with the same replicas are led by one node while it has CPU to spare; 1 = leaders
-   * are always spread over the nodes. Requires cluster version 12.
+   * are always spread over the nodes.
    */
   readonly spreadLeaders: number
   /**
    * 1 = replicas move only for repairs, and no shard splits automatically.
-   * `kvctl rebalance --pause` sets it. Requires cluster version 13.
+   * `kvctl rebalance --pause` sets it.
    */
   readonly rebalancePaused: number
   /**
    * The maximum bytes per second of snapshots that each node sends, at least 64 KiB; 0 = the node's
-   * own setting applies. A change affects running copies. Requires cluster version 13.
+   * own setting applies. A change affects running copies.
    */
   readonly snapshotRate: number
 }
@@ -111,41 +108,6 @@ export const DEFAULT_SETTINGS: Settings = Object.freeze({
   rebalancePaused: 0,
   snapshotRate: 0,
 })
-
-/** The defaults of cluster version 11. A setting that a snapshot omits has this value. */
-export const IMPLIED_SETTINGS: Settings = Object.freeze({
-  ...DEFAULT_SETTINGS,
-  splitMinBytes: 256 * MIB,
-})
-
-const FIRST_DEFAULTS: Settings = Object.freeze({
-  ...IMPLIED_SETTINGS,
-  transactionParticipants: 64,
-})
-
-/** The defaults at a cluster version. They are replicated state, so older ones never change. */
-export function defaultSettingsAt(version: number): Settings {
-  if (version < FEATURES.manyParticipants.since) return FIRST_DEFAULTS
-  return version < FEATURES.fewShards.since ? IMPLIED_SETTINGS : DEFAULT_SETTINGS
-}
-
-/**
- * The settings after the cluster version has risen; undefined if they stay. A setting that has its
- * former default gets the new one, as far as `splitMaxBytes` allows.
- */
-export function upgradedSettings(
-  settings: Settings,
-  from: number,
-  to: number,
-): Settings | undefined {
-  const [before, after] = [defaultSettingsAt(from), defaultSettingsAt(to)]
-  const names = (Object.keys(after) as (keyof Settings)[]).filter((name) => {
-    return before[name] !== after[name] && settings[name] === before[name]
-  })
-  if (names.length === 0) return undefined
-  const raised = { ...settings, ...Object.fromEntries(names.map((name) => [name, after[name]])) }
-  return { ...raised, splitMinBytes: Math.min(raised.splitMinBytes, raised.splitMaxBytes) }
-}
 
 /** The supported minimum and maximum of each setting. */
 const BOUNDS: Readonly<Record<keyof Settings, readonly [least: number, greatest: number]>> = {
@@ -210,34 +172,6 @@ export function splitSizeProblem({ splitMinBytes, splitMaxBytes }: Settings): st
   return splitMinBytes > splitMaxBytes
     ? `splitMinBytes ${splitMinBytes} exceeds splitMaxBytes ${splitMaxBytes}: change both together`
     : undefined
-}
-
-/** The feature that introduced each setting that the first release lacks. */
-const GATES: ReadonlyMap<string, Feature> = new Map<keyof Settings, Feature>([
-  ['allowSharedDomains', 'domainRule'],
-  ['reservationMaxMs', 'reservations'],
-  ['splitMinBytes', 'largeShards'],
-  ['splitMaxBytes', 'largeShards'],
-  ['loadSplitReplicas', 'largeShards'],
-  ['scatterWidth', 'copysets'],
-  ['spreadLeaders', 'gatheredLeaders'],
-  ['rebalancePaused', 'rebalanceBrake'],
-  ['snapshotRate', 'rebalanceBrake'],
-])
-
-/** The feature without which a setting cannot be changed. */
-export function featureOfSetting(name: string): Feature {
-  return GATES.get(name) ?? 'base'
-}
-
-/**
- * The settings as a snapshot stores them. One that an earlier release lacks is omitted while it has
- * its implied value, so that the members of a mixed placement group write the same bytes.
- */
-export function storedSettings(settings: Settings): Partial<Settings> {
-  const isStored = ([name, value]: [string, unknown]): boolean =>
-    !GATES.has(name) || value !== IMPLIED_SETTINGS[name as keyof Settings]
-  return Object.fromEntries(Object.entries(settings).filter(isStored))
 }
 
 /** Every setting with its minimum and maximum. */

@@ -2,7 +2,6 @@
  * The `acknowledge` command raises low-water marks without a write, so that the outcomes of a
  * client's last writes need not stay until they expire.
  */
-import { FEATURES } from '../../base/features.ts'
 import { DONE } from '../evaluation/replies.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { readList, writeList } from '../rows/field-codecs.ts'
@@ -10,7 +9,7 @@ import type { CommandDefinition } from './definition.ts'
 
 export const acknowledge: CommandDefinition<CommandOf<'acknowledge'>> = {
   number: 16,
-  since: () => FEATURES.lastMarks.evaluation,
+  since: () => 10,
   recorded: false,
   encode(writer, { marks }) {
     writeList(writer, marks, (to, { client, lowWater }) => to.latin1(client).varint(lowWater))

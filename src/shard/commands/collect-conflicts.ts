@@ -2,7 +2,6 @@
  * The `collect-conflicts` command drops those records of some keys from the conflict log that have
  * ended by the keyspace's GC point (versions/record-end.ts).
  */
-import { FEATURES } from '../../base/features.ts'
 import { DONE } from '../evaluation/replies.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { readKey, readKeyspace, readList, writeList } from '../rows/field-codecs.ts'
@@ -10,7 +9,7 @@ import type { CommandDefinition } from './definition.ts'
 
 export const collectConflicts: CommandDefinition<CommandOf<'collect-conflicts'>> = {
   number: 18,
-  since: () => FEATURES.pairedContexts.evaluation,
+  since: () => 11,
   recorded: false,
   encode(writer, { keyspace, keys }) {
     writeList(writer.varint(keyspace), keys, (to, key) => to.latin1(key))

@@ -2,7 +2,6 @@
  * The `fence-names` command records that keyspaces have lost their names (state/name-fences.ts).
  * Replicas check the fences when they accept a request, so apply never reads them.
  */
-import { FEATURES } from '../../base/features.ts'
 import { DONE } from '../evaluation/replies.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { readKeyspace, readList, writeList } from '../rows/field-codecs.ts'
@@ -11,7 +10,7 @@ import type { CommandDefinition } from './definition.ts'
 
 export const fenceNames: CommandDefinition<CommandOf<'fence-names'>> = {
   number: 15,
-  since: () => FEATURES.nameFences.evaluation,
+  since: () => 6,
   recorded: false,
   encode(writer, { mapVersion, keyspaces }) {
     writeList(writer.varint(mapVersion), keyspaces, (to, keyspace) => to.varint(keyspace))

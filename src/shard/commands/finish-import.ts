@@ -9,7 +9,6 @@
  * The GC point thus records the progress, and a duplicate of either step has no effect.
  */
 import { ByteReader } from '../../base/bytes.ts'
-import { FEATURES } from '../../base/features.ts'
 import { timestamp } from '../../base/ids.ts'
 import { unknownKeyspace, type EntryContext } from '../evaluation/entry-context.ts'
 import { STALE_EPOCH } from '../evaluation/replies.ts'
@@ -23,7 +22,7 @@ type FinishImport = CommandOf<'finish-import'>
 
 export const finishImport: CommandDefinition<FinishImport> = {
   number: 14,
-  since: () => FEATURES.backups.evaluation,
+  since: () => 2,
   recorded: false,
   encode(writer, { keyspace, asOf, range, counted }) {
     writer.varint(keyspace).varint(asOf).varint(range.start).varint(range.end)

@@ -7,7 +7,6 @@
  * delayed duplicate can thus never overwrite what clients write after publication.
  */
 import { MalformedBytes } from '../../base/bytes.ts'
-import { FEATURES } from '../../base/features.ts'
 import { NEVER } from '../../base/ids.ts'
 import { tokenOf } from '../../model/token.ts'
 import { hasDocument, RowCursor } from '../../versions/row-block.ts'
@@ -27,8 +26,7 @@ const CLOSED = makeRejection('CONFLICT', 'the import is finished and accepts no 
 
 export const importRows: CommandDefinition<Import> = {
   number: 13,
-  since: ({ block }) =>
-    hasDocument(block) ? FEATURES.documents.evaluation : FEATURES.backups.evaluation,
+  since: ({ block }) => (hasDocument(block) ? 5 : 2),
   recorded: false,
   encode(writer, { keyspace, asOf, block }) {
     writer.varint(keyspace).varint(asOf).bytes(block)

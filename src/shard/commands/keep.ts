@@ -3,7 +3,6 @@
  * A client that does not know an outcome can then advance its mark, and the id can still be
  * resolved. The command neither reads nor fences the operation, which may arrive later.
  */
-import { FEATURES } from '../../base/features.ts'
 import { DONE } from '../evaluation/replies.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { readOperationId, writeOperationId } from '../rows/field-codecs.ts'
@@ -11,7 +10,7 @@ import type { CommandDefinition } from './definition.ts'
 
 export const keep: CommandDefinition<CommandOf<'keep'>> = {
   number: 17,
-  since: () => FEATURES.keptOutcomes.evaluation,
+  since: () => 11,
   recorded: false,
   encode: (writer, { id }) => writeOperationId(writer, id),
   decode: (reader) => ({ kind: 'keep', id: readOperationId(reader) }),

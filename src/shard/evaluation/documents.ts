@@ -3,7 +3,6 @@
  * bytes can take milliseconds on a large document, so the size of an entry does not bound the time
  * that applying it blocks the event loop.
  */
-import { FEATURES } from '../../base/features.ts'
 import type { Compare, TransactOperation } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
 import type { EntryContext } from './entry-context.ts'
@@ -34,18 +33,14 @@ export function evaluationOf(
   operations: readonly TransactOperation[],
   compares: readonly Compare[] = [],
 ): number {
-  if (operations.some((operation) => 'offline' in operation))
-    return FEATURES.offlineReceipts.evaluation
+  if (operations.some((operation) => 'offline' in operation)) return 11
   if (operations.some((operation) => 'deletedAt' in operation || 'examinedAt' in operation))
-    return FEATURES.actualDeletions.evaluation
-  if (operations.some((operation) => 'ifExists' in operation))
-    return FEATURES.patchIfExists.evaluation
-  if (operations.some(hasEditTimes)) return FEATURES.fieldMerges.evaluation
+    return 9
+  if (operations.some((operation) => 'ifExists' in operation)) return 6
+  if (operations.some(hasEditTimes)) return 6
   const comparesDocument = (compare: Compare): boolean =>
     compare.kind === 'value' && compare.value.type === 'json'
-  return operations.some(needsDocuments) || compares.some(comparesDocument)
-    ? FEATURES.documents.evaluation
-    : 1
+  return operations.some(needsDocuments) || compares.some(comparesDocument) ? 5 : 1
 }
 
 function hasEditTimes(operation: TransactOperation): boolean {

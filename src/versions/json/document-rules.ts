@@ -1,6 +1,7 @@
 /**
  * The rules of a document merge that some evaluation version has changed, as they hold today.
- * older-entries.ts replaces them for older log entries, so callers get them from `documentRulesOf`
+ * migrations/older-documents.ts replaces them for older log entries, so callers get them from
+ * `documentRulesOf`
  * there.
  */
 import { identify, mergeOrder } from './merge-arrays.ts'

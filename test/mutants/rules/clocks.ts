@@ -42,6 +42,14 @@ export const CLOCKS: MutantGroup = {
       caughtBy: { tests: [SKEW] },
     },
     {
+      name: 'skewed-dots-in-old-entries',
+      rule: 'an entry below evaluation version 4 keeps its limit on the date of an offline edit',
+      where: 'src/migrations/shard-entries.ts',
+      find: 'allowsSkewedDots: 4',
+      put: 'allowsSkewedDots: 1',
+      caughtBy: { tests: ['test/shard/evaluation-rules.test.ts'] },
+    },
+    {
       name: 'clock-offset-allowed-once',
       rule: 'two correct clocks may differ by twice the maximum offset',
       where: 'src/base/clock-skew.ts',

@@ -210,14 +210,6 @@ export const COMMIT: MutantGroup = {
       caughtBy: { tests: ['test/shard/reused-sequences.test.ts'] },
     },
     {
-      name: 'default-raised-in-old-entries',
-      rule: 'the default limit on participants rises only with the cluster version',
-      where: 'src/placement/state/settings.ts',
-      find: 'version < FEATURES.manyParticipants.since',
-      put: 'version < 0',
-      caughtBy: { tests: ['test/placement/commands/apply-cluster.test.ts'] },
-    },
-    {
       name: 'kept-id-passed-by-mark',
       rule: 'the outcome of a kept id stays until it expires',
       where: 'src/shard/state/outcomes.ts',

@@ -134,6 +134,14 @@ export const CONFLICTS: MutantGroup = {
       caughtBy: { tests: [DELETIONS] },
     },
     {
+      name: 'deletions-respected-in-old-entries',
+      rule: 'an entry below evaluation version 8 is evaluated as by release 0.11',
+      where: 'src/migrations/shard-entries.ts',
+      find: 'respectsDeletions: 8',
+      put: 'respectsDeletions: 5',
+      caughtBy: { tests: ['test/shard/evaluation-rules.test.ts'] },
+    },
+    {
       name: 'expired-put-merged',
       rule: 'a put whose expiry has passed conflicts as a delete does',
       where: 'src/versions/deletions.ts',
@@ -142,12 +150,28 @@ export const CONFLICTS: MutantGroup = {
       caughtBy: { tests: [ACTUAL] },
     },
     {
+      name: 'expired-put-deletes-in-old-entries',
+      rule: 'an entry below evaluation version 9 is evaluated as by release 0.12',
+      where: 'src/migrations/shard-entries.ts',
+      find: 'deletesExpiredPuts: 9',
+      put: 'deletesExpiredPuts: 8',
+      caughtBy: { tests: ['test/shard/evaluation-rules.test.ts'] },
+    },
+    {
       name: 'expiry-removes-unseen-write',
       rule: 'a put whose expiry has passed removes no value that its writer has missed',
       where: 'src/versions/evaluate.ts',
       find: 'if (takesEffect && rules.expiresUnseenWrite(input, head)) {',
       put: 'if (!takesEffect && rules.expiresUnseenWrite(input, head)) {',
       caughtBy: { tests: [ACTUAL] },
+    },
+    {
+      name: 'unseen-writes-spared-in-old-entries',
+      rule: 'an entry below evaluation version 10 is evaluated as by release 0.13',
+      where: 'src/migrations/shard-entries.ts',
+      find: 'sparesUnseenWrites: 10',
+      put: 'sparesUnseenWrites: 9',
+      caughtBy: { tests: ['test/shard/evaluation-rules.test.ts'] },
     },
     {
       name: 'merge-commits-after-its-expiry',
@@ -244,6 +268,14 @@ export const CONFLICTS: MutantGroup = {
       find: 'change > most || change < least',
       put: 'change < least',
       caughtBy: { tests: ['test/versions/merge-list.test.ts'] },
+    },
+    {
+      name: 'old-entries-merge-anew',
+      rule: 'a log entry is merged by the rules of its evaluation version',
+      where: 'src/migrations/shard-entries.ts',
+      find: 'checksMoves: 4',
+      put: 'checksMoves: 1',
+      caughtBy: { tests: ['test/shard/evaluation-rules.test.ts'] },
     },
     {
       name: 'ttl-from-prepare',

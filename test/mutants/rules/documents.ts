@@ -137,7 +137,7 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       name: 'document-import-ungated',
       rule: 'an import of a document needs evaluation version 5',
       where: 'src/shard/commands/import-rows.ts',
-      find: 'hasDocument(block) ? FEATURES.documents.evaluation : FEATURES.backups.evaluation',
+      find: 'hasDocument(block) ? 5 : 2',
       put: '2',
       caughtBy: { tests: [SHARD] },
     },
@@ -232,9 +232,9 @@ export const DOCUMENTS_GROUP: MutantGroup = {
     {
       name: 'field-merges-ungated',
       rule: 'an entry of evaluation version 5 keeps the result of its merge',
-      where: 'src/versions/evaluation-rules.ts',
-      find: 'appliesRulesEverywhere: FEATURES.fieldMerges',
-      put: 'appliesRulesEverywhere: FEATURES.documents',
+      where: 'src/migrations/shard-entries.ts',
+      find: 'appliesRulesEverywhere: 6',
+      put: 'appliesRulesEverywhere: 5',
       caughtBy: { tests: [SHARD] },
     },
     {

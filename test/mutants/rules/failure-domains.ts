@@ -39,14 +39,6 @@ export const FAILURE_DOMAINS: MutantGroup = {
       caughtBy,
     },
     {
-      name: 'domain-rule-applied-early',
-      rule: 'below cluster version 5, apply decides as release 0.4.0 does',
-      where: 'src/placement/state/enforced-rule.ts',
-      find: 'clusterVersion.number < FEATURES.domainRule.since',
-      put: 'clusterVersion.number < FEATURES.domainRule.since - 4',
-      caughtBy,
-    },
-    {
       name: 'surplus-empties-zone',
       rule: 'a lower replication factor never removes the only replica in a failure domain that it needs',
       where: 'src/placement/scheduler/replica-checker.ts',

@@ -2,6 +2,7 @@
  * Old log entries keep their results. The rules of shard entries need no mutant each, because
  * their test flips one at a time.
  */
+import { posix } from 'node:path'
 import type { Mutant, MutantGroup } from '../mutant.ts'
 
 const SHARD = 'test/shard/evaluation-rules.test.ts'
@@ -9,35 +10,47 @@ const PLACEMENT = 'test/placement/commands/older-versions.test.ts'
 
 type Check = readonly [name: string, file: string, find: string, put: string]
 
-/** Each removes one check of the cluster version. Two more are in other groups. */
+/** Each removes one check of the cluster version. */
 const PLACEMENT_CHECKS: readonly Check[] = [
-  ['id-binding', 'commands/cluster-version', " && isKnownTo(to, 'bind-operation-ids')", ''],
-  ['group-size', 'state/group-size', " && hasFeature(view, 'domainRule')", ''],
+  ['id-binding', 'commands/cluster-version', " && hasRule({ number: to }, 'bindsIds')", ''],
+  ['domain-rule', 'state/enforced-rule', " || !hasRule(clusterVersion, 'enforcesDomains')", ''],
+  [
+    'group-size',
+    'state/group-size',
+    "hasRule(view.clusterVersion, 'followsReplicationFactor')",
+    'true',
+  ],
   ['keyspace-events', 'commands/keyspace-events', '!keepsHistory || ', ''],
   [
     'drop-order',
     'map/cluster-view',
-    "isKnownTo(this.currentClusterVersion.number, 'protect-backup')",
+    "hasRule(this.currentClusterVersion, 'evictsEarliestDrop')",
     'true',
   ],
-  ['backup-problem', 'commands/apply-backups', "hasFeature(view, 'backupProblems')", 'true'],
   [
-    'former-name',
-    'map/name-history',
-    "if (!hasFeature(view, 'formerNames')) return { ...keyspace, name }",
-    '',
+    'backup-problem',
+    'commands/apply-backups',
+    "hasRule(view.clusterVersion, 'storesBackupProblems')",
+    'true',
+  ],
+  ['former-name', 'map/name-history', 'return { ...keyspace, name }', '{}'],
+  ['dropped-partition', 'map/name-history', 'return { id, name, droppedAt }', '{}'],
+  ['setting', 'commands/apply-cluster', 'versionOfSetting(name) > number', 'false'],
+  ['participants', '../migrations/placement-settings', 'version < 11', 'false'],
+  ['split-size', '../migrations/placement-settings', 'version < 12', 'false'],
+  ['cancellation', 'commands/apply-tasks', '!mayCancelEarly', 'false'],
+  [
+    'imported-users',
+    'commands/apply-access',
+    "hasRule(view.clusterVersion, 'importsCertificateTimes')",
+    'true',
   ],
   [
-    'dropped-partition',
-    'map/name-history',
-    "if (!hasFeature(view, 'formerNames')) return { id, name, droppedAt }",
-    '',
+    'machines',
+    'commands/apply-cluster',
+    "hasRule(view.clusterVersion, 'avoidsSharedMachines')",
+    'true',
   ],
-  ['setting', 'commands/apply-cluster', '.since > number', '.since < 0'],
-  ['split-size', 'state/settings', 'version < FEATURES.fewShards.since', 'false'],
-  ['cancellation', 'commands/apply-tasks', "!hasFeature(view, 'storedPlans')", 'false'],
-  ['imported-users', 'commands/apply-access', "hasFeature(view, 'droppedUsers')", 'true'],
-  ['machines', 'commands/apply-cluster', "hasFeature(view, 'sharedMachines')", 'true'],
 ]
 
 export const OLDER_ENTRIES: MutantGroup = {
@@ -70,7 +83,7 @@ export const OLDER_ENTRIES: MutantGroup = {
     ...PLACEMENT_CHECKS.map(([name, file, find, put]): Mutant => ({
       name: `ungated-${name}`,
       rule: `placement applies a command as its cluster version did (${name})`,
-      where: `src/placement/${file}.ts`,
+      where: posix.join('src/placement', `${file}.ts`),
       find,
       put,
       caughtBy: { tests: [PLACEMENT] },

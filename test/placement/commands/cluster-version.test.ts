@@ -1,6 +1,6 @@
 /** Raising the cluster version: the checks before the proposal and in the state machine. */
 import assert from 'node:assert/strict'
-import { featureProblem } from '../../../src/base/features.ts'
+import { versionProblem } from '../../../src/base/features.ts'
 import { nodeId } from '../../../src/base/ids.ts'
 import { RELEASE, releaseOf, type VersionRange } from '../../../src/base/release.ts'
 import {
@@ -12,9 +12,9 @@ import {
   defaultSettingsAt,
   storedSettings,
   upgradedSettings,
-  type Settings,
-} from '../../../src/placement/state/settings.ts'
-import { COMMAND_GATES, isKnownTo } from '../../../src/placement/commands/feature-gates.ts'
+} from '../../../src/migrations/placement-settings.ts'
+import type { Settings } from '../../../src/placement/state/settings.ts'
+import { COMMAND_GATES, isKnownTo } from '../../../src/migrations/placement-commands.ts'
 import { PlacementMachine } from '../../../src/placement/machine.ts'
 import { registerCommand, send, started, type CommandOf } from '../sample-commands.ts'
 
@@ -54,7 +54,7 @@ describe('the error for a feature that the cluster version lacks', () => {
       { intent: 'member', version: '0.13.0' },
       { intent, version },
     ]
-    return featureProblem({ clusterVersion: { number: 8, held }, nodes }, 'successors')!
+    return versionProblem({ clusterVersion: { number: 8, held }, nodes }, 13)!
   }
 
   it('says so if only finalizing is missing', () => {
@@ -144,15 +144,15 @@ describe('the reachable cluster version', () => {
 describe('a placement command', () => {
   it('is proposed only if all nodes support it', () => {
     assert.match(
-      featureProblem({ clusterVersion: { number: 1 } }, COMMAND_GATES['set-cluster-version'])!,
+      versionProblem({ clusterVersion: { number: 1 } }, COMMAND_GATES['set-cluster-version'])!,
       /requires cluster version 2/,
     )
     assert.equal(
-      featureProblem({ clusterVersion: { number: 2 } }, COMMAND_GATES['set-cluster-version']),
+      versionProblem({ clusterVersion: { number: 2 } }, COMMAND_GATES['set-cluster-version']),
       undefined,
     )
     assert.equal(
-      featureProblem({ clusterVersion: { number: 1 } }, COMMAND_GATES['set-settings']),
+      versionProblem({ clusterVersion: { number: 1 } }, COMMAND_GATES['set-settings']),
       undefined,
     )
   })

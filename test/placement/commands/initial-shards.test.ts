@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { featureProblem } from '../../../src/base/features.ts'
+import { versionProblem } from '../../../src/base/features.ts'
 import { nodeId } from '../../../src/base/ids.ts'
-import { COMMAND_GATES } from '../../../src/placement/commands/feature-gates.ts'
+import { COMMAND_GATES } from '../../../src/migrations/placement-commands.ts'
 import { bootstrapCommand, machineAfter, profile } from '../sample-commands.ts'
 
 const LABELINGS = [
@@ -62,11 +62,11 @@ describe('the commands that create the initial shards', () => {
 
   it('create-initial-copysets is not logged below cluster version 9', () => {
     assert.match(
-      featureProblem({ clusterVersion: { number: 8 } }, COMMAND_GATES['create-initial-copysets'])!,
+      versionProblem({ clusterVersion: { number: 8 } }, COMMAND_GATES['create-initial-copysets'])!,
       /requires cluster version 9/,
     )
     assert.equal(
-      featureProblem({ clusterVersion: { number: 9 } }, COMMAND_GATES['create-initial-copysets']),
+      versionProblem({ clusterVersion: { number: 9 } }, COMMAND_GATES['create-initial-copysets']),
       undefined,
     )
   })

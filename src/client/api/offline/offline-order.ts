@@ -5,7 +5,7 @@
  */
 import { hasCode } from '../../../base/errors.ts'
 import { slicesOf } from '../../../base/iterators.ts'
-import { NEWEST_RULES } from '../../../versions/evaluation-rules.ts'
+import { NEWEST_RULES } from '../../../migrations/shard-entries.ts'
 import {
   EDIT_TIMES_BYTES_MAX,
   fieldsBytes,

@@ -14,7 +14,7 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { keyText } from '../../../base/ids.ts'
-import { NEWEST_RULES } from '../../../versions/evaluation-rules.ts'
+import { NEWEST_RULES } from '../../../migrations/shard-entries.ts'
 import { hasPassed } from '../../../versions/expiry.ts'
 import { parseRules, type PathRule } from '../../../versions/json/rules.ts'
 import { mergeValues } from '../../../versions/merge.ts'

@@ -3,24 +3,21 @@
  * comes from this node's view.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
-  defaultSettingsAt,
+  DEFAULT_SETTINGS,
   lifetimeProblem,
   settingBounds,
   settingsProblem,
   splitSizeProblem,
-  featureOfSetting,
 } from '../../../placement/state/settings.ts'
 import type { Node } from '../../node/node.ts'
 import { PROPAGATION_TIMEOUT_MS } from './propose.ts'
 
 export function listSettings(node: Node): wire.SettingInfo.$Properties[] {
-  const { settings, clusterVersion } = node.cluster.view
-  const defaults = defaultSettingsAt(clusterVersion.number)
+  const { settings } = node.cluster.view
   return settingBounds().map(([name, [least, greatest]]) => {
-    return { name, value: settings[name], initial: defaults[name], least, greatest }
+    return { name, value: settings[name], initial: DEFAULT_SETTINGS[name], least, greatest }
   })
 }
 
@@ -40,7 +37,6 @@ export async function changeSettings(
     lifetimeProblem(after, node.cluster.view.keyspaces()) ??
     splitSizeProblem(after)
   if (problem !== undefined) throw invalid(problem)
-  for (const name of Object.keys(values)) requireFeature(node.cluster.view, featureOfSetting(name))
   const changes = settingBounds().flatMap(([name]) => {
     const [from, to] = [before[name], values[name] ?? before[name]]
     return from === to ? [] : [{ name, from, to }]

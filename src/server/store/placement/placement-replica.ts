@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { assert } from '../../../base/assert.ts'
 import { RingKvError } from '../../../base/errors.ts'
-import { featureProblem } from '../../../base/features.ts'
+import { versionProblem } from '../../../base/features.ts'
 import { PLACEMENT_SHARD, type NodeId, type ReplicaId } from '../../../base/ids.ts'
 import type { MembersResponse, MembersRequest } from '../../../net/peer/transport.ts'
 import { decodeConfChange, type Entry, type RawNode, type Snapshot } from '../../../raft/index.ts'
@@ -19,7 +19,7 @@ import {
   type PlacementReply,
 } from '../../../placement/commands/command.ts'
 import { versionRejection } from '../../../placement/commands/cluster-version.ts'
-import { COMMAND_GATES } from '../../../placement/commands/feature-gates.ts'
+import { COMMAND_GATES } from '../../../migrations/placement-commands.ts'
 import { PlacementMachine } from '../../../placement/machine.ts'
 import type { MapDelta } from '../../../placement/map/cluster-view.ts'
 import type { Descriptor } from '../../../shard/descriptor.ts'
@@ -159,7 +159,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
     const { view } = this.machine
     const raises = command.kind === 'set-cluster-version'
     const reached = raises ? { clusterVersion: { number: command.to } } : view
-    const problem = featureProblem(reached, COMMAND_GATES[command.kind])
+    const problem = versionProblem(reached, COMMAND_GATES[command.kind])
     if (problem !== undefined) return { kind: 'error', error: 'UNIMPLEMENTED', message: problem }
     return raises ? versionRejection(view, command) : undefined
   }

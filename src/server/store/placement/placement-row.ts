@@ -3,9 +3,8 @@
  * an applied index.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../../base/bytes.ts'
-import { nodeId, PLACEMENT_SHARD } from '../../../base/ids.ts'
-import { snapshotFromFormat1 } from '../../../placement/machine.ts'
-import { readList } from '../../../shard/rows/field-codecs.ts'
+import { PLACEMENT_SHARD } from '../../../base/ids.ts'
+import { readFormat1Snapshot } from '../../../migrations/formats.ts'
 import { metaKey } from '../../../shard/rows/keys.ts'
 
 export interface PlacementRow {
@@ -18,8 +17,6 @@ export interface PlacementRow {
 export const PLACEMENT_ROW_KEY = metaKey(PLACEMENT_SHARD)
 
 const FORMAT = 2
-/** Written by RingKV 0.1.0: the group's voters precede the snapshot. */
-const FORMAT_WITH_VOTERS = 1
 
 export function encodePlacementRow(row: PlacementRow): Buffer {
   const writer = new ByteWriter(row.snapshot.length + 64)
@@ -31,15 +28,12 @@ export function encodePlacementRow(row: PlacementRow): Buffer {
 export function decodePlacementRow(bytes: Uint8Array): PlacementRow {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
-  if (format !== FORMAT && format !== FORMAT_WITH_VOTERS) {
+  if (format !== FORMAT && format !== 1) {
     throw new MalformedBytes(`unknown placement row format ${format}`)
   }
   const appliedIndex = reader.varint()
   const appliedTerm = reader.varint()
-  const voters =
-    format === FORMAT_WITH_VOTERS ? readList(reader, (from) => nodeId(from.varint())) : undefined
-  const stored = reader.bytes()
+  const snapshot = format === FORMAT ? reader.bytes() : readFormat1Snapshot(reader)
   reader.expectEnd()
-  const snapshot = voters === undefined ? stored : snapshotFromFormat1(stored, voters)
   return { appliedIndex, appliedTerm, snapshot }
 }

@@ -6,11 +6,13 @@
  * Replicas have checkpoints at different log indexes. Converting a snapshot must therefore give the
  * same state as converting and applying the commands that led to it.
  */
-import { MalformedBytes } from '../../base/bytes.ts'
-import type { NodeId } from '../../base/ids.ts'
-import { isRecord } from '../../base/is-record.ts'
-import { initialVotersOf, initialGroup } from './initial-group.ts'
-import type { NodeBoot } from './nodes.ts'
+import { MalformedBytes, type ByteReader } from '../base/bytes.ts'
+import { nodeId, type NodeId } from '../base/ids.ts'
+import { isRecord } from '../base/is-record.ts'
+import { parseRecord } from '../base/parse-record.ts'
+import { initialVotersOf, initialGroup } from '../placement/state/initial-group.ts'
+import type { NodeBoot } from '../placement/state/nodes.ts'
+import { readList } from '../shard/rows/field-codecs.ts'
 
 type Fields = Record<string, unknown>
 
@@ -38,10 +40,17 @@ export function upgradeCommand(command: Fields): Fields {
 }
 
 /**
- * @param voters of the placement group, which format 1 kept beside the snapshot
+ * Reads the end of a placement row of format 1, where the group's voters precede the snapshot.
+ * Returns a snapshot of version 3.
  * @throws MalformedBytes
  */
-export function upgradeSnapshot(snapshot: Fields, voters: readonly NodeId[]): Fields {
+export function readFormat1Snapshot(reader: ByteReader): Buffer {
+  const voters = readList(reader, (from) => nodeId(from.varint()))
+  const snapshot = upgradeSnapshot(parseRecord(reader.bytes(), 'placement snapshot'), voters)
+  return Buffer.from(JSON.stringify({ ...snapshot, version: 3 }), 'utf8')
+}
+
+function upgradeSnapshot(snapshot: Fields, voters: readonly NodeId[]): Fields {
   const { cluster, view } = snapshot
   if (!isRecord(view)) throw new MalformedBytes('placement snapshot without a view')
   const sorted = voters.toSorted((a, b) => a - b)

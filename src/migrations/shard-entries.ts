@@ -3,95 +3,91 @@
  * and each is evaluated by the rules of its own version, so a released row never changes. Any
  * change to a result needs a new rule, even one caused by a dependency or to a stored message.
  *
- * older-entries.ts and json/older-entries.ts say how a write is evaluated without each rule.
+ * older-writes.ts and older-documents.ts say how a write is evaluated without each rule.
  */
-import { FEATURES, type AppliedFeatureRow } from '../base/features.ts'
 import { RELEASE } from '../base/release.ts'
 
-/** For each rule, the feature that introduced it. */
-const INTRODUCED_BY = {
+/** For each rule, the evaluation version that introduced it. */
+const INTRODUCED_IN = {
   /** History stores list edits as deltas. */
-  storesDeltas: FEATURES.listDeltas,
+  storesDeltas: 3,
   /** A scan is validated within its partition. Before: against all keys with its token. */
-  validatesByPartition: FEATURES.partitionRanges,
+  validatesByPartition: 3,
   /** Clashing moves of an element or line are a conflict (merge-moves.ts). */
-  checksMoves: FEATURES.correctedMerges,
+  checksMoves: 4,
   /** A merged offline edit that repeats the expiry of its base keeps that of the head. */
-  keepsUnchangedExpiry: FEATURES.correctedMerges,
+  keepsUnchangedExpiry: 4,
   /** An own dot may be ahead by the maximum skew. Before: by `clockMaxAheadMs`. */
-  allowsSkewedDots: FEATURES.skewedDots,
+  allowsSkewedDots: 4,
   /** A context may be that of a missing key. */
-  hasAbsentContexts: FEATURES.documents,
+  hasAbsentContexts: 5,
   /** The reply to a write has the context of its version. */
-  returnsContexts: FEATURES.documents,
+  returnsContexts: 5,
   /** A context may be marked as unseen. Before: such a context is malformed. */
-  hasUnseenContexts: FEATURES.pairedContexts,
+  hasUnseenContexts: 11,
   /** Records of the conflict log end with their values (record-end.ts), or their keyspace. */
-  collectsConflicts: FEATURES.pairedContexts,
+  collectsConflicts: 11,
   /** Merge rules apply in every position of a document, and sorted arrays merge cheaply. */
-  appliesRulesEverywhere: FEATURES.fieldMerges,
+  appliesRulesEverywhere: 6,
   /** Patches and merges compare numbers by value. Before: by their text. */
-  comparesNumbers: FEATURES.fieldMerges,
+  comparesNumbers: 6,
   /** The rule `lww` compares the times of fields. Before: the dots of whole versions. */
-  datesFields: FEATURES.fieldMerges,
+  datesFields: 6,
   /** A sequence number that is used again is fenced until its later expiry. */
-  fencesReuse: FEATURES.reuseFences,
+  fencesReuse: 6,
   /** A write conflicts with an expiry or a re-creation that it has not seen (deletions.ts). */
-  respectsDeletions: FEATURES.seenDeletions,
+  respectsDeletions: 8,
   /** An expired version has changed at its expiry. Before: at its timestamp. */
-  datesExpiries: FEATURES.seenDeletions,
+  datesExpiries: 8,
   /** Versions keep the entries that were pruned from their clock. */
-  keepsPrunedDots: FEATURES.seenDeletions,
+  keepsPrunedDots: 8,
   /** The rule `max` compares ISO 8601 times by value. Before: by their text. */
-  comparesTimes: FEATURES.seenDeletions,
+  comparesTimes: 8,
   /** In a range check, a row with timestamp 0 only names the partition. */
-  validatesEmptyRanges: FEATURES.emptyRanges,
+  validatesEmptyRanges: 8,
   /** A put whose expiry has passed is a delete. */
-  deletesExpiredPuts: FEATURES.actualDeletions,
+  deletesExpiredPuts: 9,
   /** A version that was superseded before its expiry stays a merge base after it. */
-  keepsRenewedBases: FEATURES.actualDeletions,
+  keepsRenewedBases: 9,
   /** A creation does not conflict with deletes that removed nothing. */
-  ignoresEmptyDeletes: FEATURES.actualDeletions,
+  ignoresEmptyDeletes: 9,
   /** Such a row may also be live, and its expiry does not matter. */
-  validatesFilteredRanges: FEATURES.filteredRanges,
+  validatesFilteredRanges: 9,
   /** A document counts once toward the limit on rewritten bytes. Before: for each patch. */
-  countsDocumentsOnce: FEATURES.actualRewrites,
+  countsDocumentsOnce: 10,
   /** An entry that defers commands on large values still applies those on small ones. */
-  admitsSmallCommands: FEATURES.actualRewrites,
+  admitsSmallCommands: 10,
   /** Rewritten bytes are limited (shard/evaluation/rewrites.ts). Before: only parsed JSON. */
-  limitsRewrites: FEATURES.rewriteLimit,
+  limitsRewrites: 9,
   /** A version that is over twice the size of its successor is never stored as a delta. */
-  boundsDeltas: FEATURES.rewriteLimit,
+  boundsDeltas: 9,
   /** A prepare record has its conflicts as the conflict log does, and bounded results. */
-  boundsPrepares: FEATURES.rewriteLimit,
+  boundsPrepares: 9,
   /** A put whose expiry has passed removes no write that it has missed. */
-  sparesUnseenWrites: FEATURES.seenExpiries,
+  sparesUnseenWrites: 10,
   /** An offline edit that only assumes an expiry is never merged. Before: as a second creation. */
-  checksAssumedExpiries: FEATURES.seenExpiries,
+  checksAssumedExpiries: 10,
   /** Every live version has its creation time. Before: only after a recent deletion. */
-  datesCreations: FEATURES.offlineReceipts,
+  datesCreations: 11,
   /** Only increments and the rule `counter` add up. Before: every write of an integer. */
-  addsOnlyCounts: FEATURES.intendedMerges,
+  addsOnlyCounts: 11,
   /** Lists and texts merge only if all plausible diffs agree (merge-ambiguous.ts). */
-  checksAmbiguity: FEATURES.intendedMerges,
+  checksAmbiguity: 11,
   /** Equal changes of a document that may be two events conflict. Before: they count once. */
-  separatesEqualChanges: FEATURES.intendedMerges,
+  separatesEqualChanges: 11,
   /** A merge rule never hides a more specific one. Before: the first match applies. */
-  ordersRules: FEATURES.intendedMerges,
+  ordersRules: 11,
   /** A merged put without an expiry keeps one that it has not seen. */
-  keepsUnseenExpiry: FEATURES.intendedMerges,
-} satisfies Record<string, AppliedFeatureRow>
+  keepsUnseenExpiry: 11,
+}
 
-export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_BY]: boolean }
+export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_IN]: boolean }
 
 const rows: EvaluationRules[] = []
 
 export function rulesOf(evaluationVersion: number): EvaluationRules {
   return (rows[evaluationVersion] ??= Object.fromEntries(
-    Object.entries(INTRODUCED_BY).map(([rule, { evaluation }]) => [
-      rule,
-      evaluationVersion >= evaluation,
-    ]),
+    Object.entries(INTRODUCED_IN).map(([rule, since]) => [rule, evaluationVersion >= since]),
   ) as EvaluationRules)
 }
 

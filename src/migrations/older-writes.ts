@@ -1,11 +1,11 @@
 /**
  * What only older log entries need in the evaluation of a put or delete. Each row names a rule of
- * evaluation-rules.ts, and replaces the functions of write-rules.ts for entries from before that
+ * migrations/shard-entries.ts, and replaces the functions of write-rules.ts for entries from before that
  * rule. The rows are in the order of their releases, and their results must never change.
  */
-import { mayHaveExpired } from './deletions.ts'
-import { byEvaluation } from './evaluation-rules.ts'
-import { WRITE_RULES } from './write-rules.ts'
+import { mayHaveExpired } from '../versions/deletions.ts'
+import { byEvaluation } from './shard-entries.ts'
+import { WRITE_RULES } from '../versions/write-rules.ts'
 
 const never = (): boolean => false
 const none = (): undefined => undefined
