@@ -1,9 +1,7 @@
 /**
  * Counts what repeated queries of an unchanged collection cost an otherwise idle cluster, on
- * simulated time. At cluster version 10, every query reads at the current time.
+ * simulated time.
  */
-import { FEATURES } from '../../src/base/features.ts'
-import { releaseAt } from '../../test/cluster/rig/releases.ts'
 import { RigCluster } from '../../test/cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../../test/cluster/rig/rig-sdk.ts'
 import { parseFlags } from '../lib/flags.ts'
@@ -21,14 +19,9 @@ const SETTLE_MS = 3_000
 const WARM_UP_QUERIES = 3
 const COUNTS = ['entries', 'messages', 'heartbeats', 'logWrites'] as const
 
-async function trafficAt(version: number): Promise<Traffic> {
+async function measure(): Promise<Traffic> {
   const settings = { initialShards: shards, logFileSize: 2 ** 24, logMax: 2 ** 28 }
-  const cluster = await RigCluster.started({
-    nodes: 3,
-    spreadLeaders: true,
-    settings,
-    release: releaseAt(version),
-  })
+  const cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, settings })
   const kv = await new RigSdk(cluster).connect('bench')
   const definition = { prefix: 'doc:', indexes: { byN: ['/n'] } }
   const docs = await cluster.waitFor(kv.defineCollection('docs', definition))
@@ -49,13 +42,9 @@ async function trafficAt(version: number): Promise<Traffic> {
   return traffic
 }
 
-const { since } = FEATURES.unloggedQueries
-const results = [await trafficAt(since - 1), await trafficAt(since)]
-const rows = results.map((traffic, at) => [
-  `cluster version ${since - 1 + at}`,
-  ...COUNTS.map((name) => traffic[name] / seconds),
-])
-console.log(table(['per second', 'entries', 'messages', 'heartbeats', 'log writes'], rows))
-const perShard = results[1]!.entries / shards / seconds
+const traffic = await measure()
+const row = ['queries', ...COUNTS.map((name) => traffic[name] / seconds)]
+console.log(table(['per second', 'entries', 'messages', 'heartbeats', 'log writes'], [row]))
+const perShard = traffic.entries / shards / seconds
 checkTargets({ requirements: [['log entries per shard and second', perShard, '≤', 0.7]] })
 process.exit()

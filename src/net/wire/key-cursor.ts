@@ -12,10 +12,8 @@ import { CHECKSUM_START, checksumOf, sumBytes, sumLatin1, sumU32 } from '../../v
 import { IndexLayout, ROW_FIELD_BYTES } from '../../versions/indexes/index-layout.ts'
 import type { IndexQuery } from '../../versions/indexes/types.ts'
 
-/** Cursors of ring-order scans have the versions 1 to 4. */
+/** Cursors of ring-order scans have the versions 1 to 4, and 6 is reserved. */
 export const KEY_CURSOR_VERSION = 5
-/** That of a query with a position in the legacy format. */
-const LEGACY_QUERY_VERSION = 6
 const KINDS = {
   scan: {
     version: KEY_CURSOR_VERSION,
@@ -54,8 +52,6 @@ export interface KeyCursor {
   readonly key: Key
   /** The next page of a scan reads at this timestamp, and that of a query not below it. */
   readonly at: Timestamp
-  /** Whether the position has the legacy format. */
-  readonly isLegacy?: boolean | undefined
 }
 
 type Origin = Pick<CursorScope, 'clusterId' | 'keyspace' | 'reverse'>
@@ -106,8 +102,8 @@ export function shortened(position: Key, next: Key): Key {
   return position.slice(0, Math.max(shared + 1, CURSOR_POSITION_BYTES)) as Key
 }
 
-export function encodeKeyCursor(scope: CursorScope, { key, at, isLegacy }: KeyCursor): Buffer {
-  const writer = new ByteWriter(64).u8(isLegacy ? LEGACY_QUERY_VERSION : KINDS[scope.kind].version)
+export function encodeKeyCursor(scope: CursorScope, { key, at }: KeyCursor): Buffer {
+  const writer = new ByteWriter(64).u8(KINDS[scope.kind].version)
   writer.u32be(hashOf([keyOfText(scope.clusterId)])).varint(scope.keyspace!)
   writer.bool(scope.reverse).u32be(hashOf(scope.bounds)).varint(at).rawLatin1(key)
   return writer.u32be(checksumOfBytes(writer.view())).finish()
@@ -120,14 +116,12 @@ export function decodeKeyCursor(scope: CursorScope, bytes: Uint8Array): KeyCurso
     const isIntact = new ByteReader(bytes, body.length).u32be() === checksumOfBytes(body)
     const reader = new ByteReader(body)
     const version = reader.u8()
-    const isLegacy = scope.kind !== 'scan' && version === LEGACY_QUERY_VERSION
-    if (!isIntact || (version !== KINDS[scope.kind].version && !isLegacy))
-      throw new MalformedBytes('checksum')
+    if (!isIntact || version !== KINDS[scope.kind].version) throw new MalformedBytes('checksum')
     checkScope(scope, reader)
     const at = timestamp(reader.varint())
     const key = reader.rawLatin1(reader.remaining) as Key
     if (at === 0 || key === '') throw new MalformedBytes('no position')
-    return { key, at, ...(isLegacy && { isLegacy }) }
+    return { key, at }
   } catch (error) {
     if (!(error instanceof MalformedBytes)) throw error
     throw invalid(

@@ -8,7 +8,6 @@ const UPKEEP = { tests: ['test/server/common/indexes/field-upkeep.test.ts'] }
 const QUERIES = { tests: ['test/server/store/replica/read/queries.test.ts'] }
 const TYPED = { tests: ['test/server/gateway/read/typed-queries.test.ts'] }
 const COST = { tests: ['test/server/store/replica/read/query-cost.test.ts'] }
-const LEGACY = { tests: ['test/server/common/indexes/legacy-format.test.ts'] }
 const RUNS = { tests: ['test/storage/deleted-runs.test.ts'] }
 
 export const FIELD_INDEXES: MutantGroup = {
@@ -69,22 +68,6 @@ export const FIELD_INDEXES: MutantGroup = {
       find: "yield* batchesOf(deferred, 'puts')",
       put: "yield batch; yield* batchesOf(deferred, 'puts')",
       caughtBy: COST,
-    },
-    {
-      name: 'legacy-cursor-misread',
-      rule: 'a cursor changes its format only if both encode its values alike',
-      where: 'src/versions/indexes/legacy-format.ts',
-      find: ' || !isShared(bytes.slice(0, end))',
-      put: '',
-      caughtBy: LEGACY,
-    },
-    {
-      name: 'legacy-index-dropped-early',
-      rule: 'legacy indexes stay until every node has rebuilt them',
-      where: 'src/server/store/maintenance/legacy-indexes.ts',
-      find: 'replies.every(',
-      put: 'replies.slice(0, 0).every(',
-      caughtBy: LEGACY,
     },
     {
       name: 'integers-indexed-as-doubles',

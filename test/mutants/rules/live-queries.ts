@@ -55,13 +55,5 @@ export const LIVE_QUERIES: MutantGroup = {
       put: '.keys.size < 0)',
       caughtBy: { tests },
     },
-    {
-      name: 'live-query-keeps-legacy-order',
-      rule: 'all live queries of an index run again once it has the current order',
-      where: 'src/client/api/live/collection-feed.ts',
-      find: 'for (const other of others) other.invalidate()',
-      put: '',
-      caughtBy: { tests: ['test/server/common/indexes/legacy-format.test.ts'] },
-    },
   ],
 }

@@ -50,14 +50,6 @@ export const QUEUES: MutantGroup = {
       caughtBy: { tests: [POP] },
     },
     {
-      name: 'pop-before-version-7',
-      rule: 'no pop is logged while a replica may be unable to apply it',
-      where: 'src/server/gateway/codec/list-codec.ts',
-      find: "  requireFeature(context.view, 'listQueues', 'a pop')\n",
-      put: '',
-      caughtBy: { tests: [POP] },
-    },
-    {
       name: 'wait-misses-element-before-watch',
       rule: 'a wait reads the list again once its watch has started',
       where: 'src/server/gateway/lists/list-wait-queue.ts',

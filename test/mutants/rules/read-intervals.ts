@@ -90,14 +90,6 @@ export const READ_INTERVALS: MutantGroup = {
       caughtBy: { tests: [CLUSTER] },
     },
     {
-      name: 'interval-before-version-11',
-      rule: 'no node is asked for an interval that it may not know',
-      where: 'src/server/gateway/read/transaction-read.ts',
-      find: "hasFeature(context.cluster.view, 'readIntervals')",
-      put: 'true',
-      caughtBy: { tests: [CLUSTER] },
-    },
-    {
       name: 'new-rows-end-too-early',
       rule: 'new rows whose interval ends before the others start are read again',
       where: POINTS,

@@ -230,14 +230,6 @@ export const READS_GROUP: MutantGroup = {
       caughtBy: { tests: [QUERIES] },
     },
     {
-      name: 'earlier-query-trusts-older-leader',
-      rule: 'a query at an earlier timestamp returns no row that has expired since',
-      where: 'src/server/gateway/read/ordered-round.ts',
-      find: 'expiry !== 0 && expiry <= at',
-      put: 'expiry < 0',
-      caughtBy: { tests: [QUERIES] },
-    },
-    {
       name: 'earlier-query-without-lease',
       rule: 'only a confirmed leader knows that a shard is unchanged above the bound',
       where: 'src/server/store/replica/read/shard-read.ts',

@@ -221,14 +221,6 @@ export const WATCHES_GROUP: MutantGroup = {
       caughtBy: { tests: [DUPLICATES] },
     },
     {
-      name: 'reusable-number-trusted',
-      rule: 'after a duplicated request, a watcher at a leader of an earlier release is replaced',
-      where: 'src/server/gateway/watch/shard-poller.ts',
-      find: '    if (this.mayBeDuplicated && !isUniqueResponseNumber(sent)) this.restartUnderNewName()\n',
-      put: '',
-      caughtBy: { tests: [DUPLICATES] },
-    },
-    {
       name: 'token-unchanged-by-events',
       rule: 'a response with events has a new token, even if no timestamp has advanced',
       where: 'src/server/gateway/watch/client-watch.ts',

@@ -5,8 +5,7 @@
  * in-memory state only if that is the last number it sent to the watcher. The router may deliver a
  * request twice, late or to two leaders, and each copy may restart the watcher with different
  * results. A number must therefore identify exactly one response: it combines the leader's term
- * with a counter shared by all watchers of the shard. Leaders of earlier releases count from 1
- * after every restart of a watcher; `ShardPoller` describes how a gateway handles them.
+ * with a counter shared by all watchers of the shard.
  */
 
 const NUMBERS_PER_TERM = 2 ** 33
@@ -16,11 +15,6 @@ const TERMS = 2 ** 19
 /** The base for response numbers in `term`; the leader counts up from it. */
 export function firstResponseNumber(term: number): number {
   return (1 + (term % TERMS)) * NUMBERS_PER_TERM
-}
-
-/** Whether the leader that issued this number never reuses one, and supports `CANCEL_BYTES`. */
-export function isUniqueResponseNumber(number: number): boolean {
-  return number >= NUMBERS_PER_TERM
 }
 
 /** A request with this `maxBytes` removes its watcher. */

@@ -349,7 +349,6 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
     if (local.leaderOf(this.shard) !== undefined) monitor(node)
     this.routing.overdue.forwarded()
     const { command, read } = this.request
-    this.request.options?.onForward?.()
     transport.forward(
       node,
       {
@@ -451,11 +450,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
         break
       case 'error': {
         const code = errorCodeOfWire(response.code)
-        // A relay of an earlier release reports DEADLINE for a command that it may still send.
-        const maybeLogged =
-          response.maybeLogged || (relayed && code === 'DEADLINE' && this.isCommand)
         const term = response.leaderTerm
-        this.onRejection(node, { ...response, kind: 'rejected', code, term, maybeLogged })
+        this.onRejection(node, { ...response, kind: 'rejected', code, term })
         break
       }
     }

@@ -25,8 +25,6 @@ export interface RouteOptions {
   }
   /** For a read: whether its caller is gone. It then fails with `DEADLINE`. */
   isAbandoned?(): boolean
-  /** Called each time the request is sent to another node. Every copy may be executed. */
-  onForward?(): void
 }
 
 /** Exactly one of `command` and `read` is set. */

@@ -6,7 +6,6 @@
  * Nothing depends on this for correctness: outcomes whose mark is not delivered expire.
  */
 import type { Clock } from '../../../base/clock.ts'
-import { hasFeature } from '../../../base/features.ts'
 import type { ShardId } from '../../../base/ids.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
 import type { CommandOf, LowWaterMark, RecordedCommand } from '../../../shard/messages/command.ts'
@@ -132,9 +131,7 @@ export class WrittenShards {
   }
 
   private send(outbox: Outbox): void {
-    const { cluster, clock } = this.options
-    if (outbox.size === 0 || !hasFeature(cluster.view, 'lastMarks')) return
-    const deadlineMs = clock.monotonicMs() + DELIVERY_MS
+    const deadlineMs = this.options.clock.monotonicMs() + DELIVERY_MS
     for (const [start, marks] of outbox)
       this.propose(start, { kind: 'acknowledge', marks }, deadlineMs)
   }

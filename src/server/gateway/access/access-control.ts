@@ -4,18 +4,12 @@
  * replicated with the cluster view. An insecure cluster allows every request.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import type { Limit } from '../../../flow/limits.ts'
 import type { Identify, Identity, CallerCredentials } from '../../../net/grpc/caller.ts'
 import { REVOKED } from '../../../net/grpc/revocations.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import {
-  RULES_BEFORE_USERS,
-  type AccessRules,
-  type PasswordHash,
-  type User,
-} from '../../../placement/state/access.ts'
+import type { AccessRules, PasswordHash, User } from '../../../placement/state/access.ts'
 import { UserPermissions } from '../../../placement/state/permissions.ts'
 import type { TokenKey } from '../../../placement/state/token-keys.ts'
 import { readToken, signToken } from '../../../security/access-token.ts'
@@ -75,7 +69,7 @@ export class AccessControl {
       secrets === undefined
         ? undefined
         : new Passwords(secrets, new LoginLimiter(options.nowMs, options.logins))
-    if (this.isSecure) cluster.onChange(() => this.updateRules(rulesOf(cluster)))
+    if (this.isSecure) cluster.onChange(() => this.updateRules(cluster.view.access))
   }
 
   /**
@@ -321,16 +315,6 @@ export class AccessControl {
     }
     if (changed.size > 0) this.options.changed(changed)
   }
-}
-
-/** The access rules in effect; undefined if they are not known yet. */
-function rulesOf({ view }: ClusterState): AccessRules | undefined {
-  const { access, clusterVersion, shards } = view
-  // A new cluster raises its version before it creates shards, so the version is meaningful only
-  // from then on.
-  if (access !== undefined || shards.size === 0) return access
-  const supportsUsers = hasFeature({ clusterVersion }, 'users')
-  return supportsUsers ? undefined : RULES_BEFORE_USERS
 }
 
 /**

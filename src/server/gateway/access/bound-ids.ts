@@ -11,7 +11,7 @@ import type { IdBinding } from '../../../base/release.ts'
 /**
  * The id under which shards store this user's operation. A bound client id is longer than any that
  * a request can carry, so no caller can name it directly.
- * @param binding undefined = some gateway may still run software that does not bind ids
+ * @param binding undefined = the cluster does not bind ids yet
  * @throws RingKvError NO_QUORUM if this node cannot know whether other gateways bind the id
  */
 export function boundId(

@@ -1,7 +1,6 @@
 /** Decodes JSON documents, merge rules, edit times and patches. */
 import { collectionOfKey } from '../../../model/collections.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
 import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
 import { documentBytesMax } from '../../../base/size-limits.ts'
 import { patchOf, patchTextOf } from '../../../net/wire/patch-codec.ts'
@@ -18,9 +17,13 @@ import { checkRulesFit, parseRules, type PathRule } from '../../../versions/json
 import { toUtf8 } from '../../../versions/json/text.ts'
 import { textBytesWithin } from '../../../versions/types/json.ts'
 import type { Value } from '../../../versions/value.ts'
-import type { VersionedContext } from './list-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { keyOf, keyspaceOf, writtenKeyOf } from '../../../net/wire/request-context.ts'
+import {
+  keyOf,
+  keyspaceOf,
+  writtenKeyOf,
+  type RequestContext,
+} from '../../../net/wire/request-context.ts'
 import { decodeValue } from '../../../net/wire/value-codec.ts'
 
 /** A patch may exceed the value size limit by this many bytes, for its operations and paths. */
@@ -38,7 +41,7 @@ export function textLengthOf(source: DocumentSource): number {
 }
 
 /** Parses the text now. Decoding the request later uses the result, or throws the error. */
-export function parseAhead(context: VersionedContext, source: DocumentSource): void {
+export function parseAhead(context: RequestContext, source: DocumentSource): void {
   const isValue = 'value' in source
   const message = isValue ? source.value : source.patch
   try {
@@ -51,19 +54,18 @@ export function parseAhead(context: VersionedContext, source: DocumentSource): v
 
 /**
  * A value of any type, for a put or a condition on `key`.
- * @throws RingKvError UNIMPLEMENTED, INVALID_ARGUMENT, VALUE_TOO_LARGE
+ * @throws RingKvError INVALID_ARGUMENT, VALUE_TOO_LARGE
  */
 export function decodeValueOf(
-  context: VersionedContext,
+  context: RequestContext,
   key: Key,
   value: wire.Value.$Properties | null | undefined,
 ): Value {
   if (typeof value?.json !== 'string') return decodeValue(value)
-  requireFeature(context.view, 'documents', 'a JSON document')
   return forKey(context, key, value, parseValue)
 }
 
-function parseValue({ limits }: VersionedContext, { json }: wire.Value.$Properties): Value {
+function parseValue({ limits }: RequestContext, { json }: wire.Value.$Properties): Value {
   return parseJson(json!, { bytes: textBytesWithin(documentBytesMax(limits)) })
 }
 
@@ -82,7 +84,7 @@ export function decodeRules(
  * @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID
  */
 export function storedRulesOf(
-  context: VersionedContext,
+  context: RequestContext,
   keys: readonly wire.ResolveKey.$Properties[],
 ): wire.CollectionRules.$Properties[] {
   const found = new Map<string, wire.CollectionRules.$Properties>()
@@ -120,21 +122,16 @@ export function decodeEditTimes(
 
 /** @throws RingKvError */
 export function decodePatch(
-  context: VersionedContext,
+  context: RequestContext,
   request: wire.PatchRequest.$Properties,
 ): WriteOperation {
-  requireFeature(context.view, 'documents', 'a patch')
   const keyspace = keyspaceOf(context, request.keyspace).id
   const key = writtenKeyOf(context, request.key)
   const edit = { ...forKey(context, key, request, decodeEdit), keyspace, key }
-  if (edit.ifExists) requireFeature(context.view, 'patchIfExists', 'a patch with ifExists')
   return request.omitValue === true ? { ...edit, omitValue: true } : edit
 }
 
-function decodeEdit(
-  context: VersionedContext,
-  request: wire.PatchRequest.$Properties,
-): DocumentEdit {
+function decodeEdit(context: RequestContext, request: wire.PatchRequest.$Properties): DocumentEdit {
   const bytes = context.limits.valueBytes + PATCH_SPARE_BYTES
   const { op, text, ifExists } = patchOf(request)
   const edit =
@@ -146,10 +143,10 @@ function decodeEdit(
 
 /** Prefixes the error of `parse` with the key, because a request can have many. */
 function forKey<Message extends object, Parsed>(
-  context: VersionedContext,
+  context: RequestContext,
   key: Key,
   message: Message,
-  parse: (context: VersionedContext, message: Message) => Parsed,
+  parse: (context: RequestContext, message: Message) => Parsed,
 ): Parsed {
   try {
     const ahead = parsedAhead.get(message)

@@ -8,7 +8,7 @@ import { bindToScope } from '../../../flow/request-scope.ts'
 import { WaitQueue, type WaitQueueOptions } from '../../../flow/wait-queue.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { parseAhead, textLengthOf, type DocumentSource } from './document-codec.ts'
-import type { VersionedContext } from './list-codec.ts'
+import type { RequestContext } from '../../../net/wire/request-context.ts'
 
 /** The characters of JSON after which a turn begins no further document. */
 const SLICE_LENGTH = 128 << 10
@@ -16,13 +16,13 @@ const SLICE_LENGTH = 128 << 10
 const LARGE_REQUEST_BYTES = 2 << 20
 
 export class DocumentQueue {
-  private readonly context: VersionedContext
+  private readonly context: RequestContext
   private readonly scheduler: Pick<Scheduler, 'endOfTurn'>
   private readonly waiting: WaitQueue
   private isParsing = false
   private readonly queued = new WeakSet<wire.Request>()
 
-  constructor(context: VersionedContext, options: WaitQueueOptions) {
+  constructor(context: RequestContext, options: WaitQueueOptions) {
     this.context = context
     this.scheduler = options.scheduler
     this.waiting = new WaitQueue(options, () => !this.isParsing)

@@ -1,5 +1,4 @@
 /** Decodes pops and encodes range reads of lists. */
-import { requireFeature, type Versioned } from '../../../base/features.ts'
 import type { PopOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { asList, listRange, type ListBounds } from '../../../versions/list-access.ts'
@@ -10,16 +9,11 @@ import { encodeValue } from '../../../net/wire/value-codec.ts'
 
 export const LENGTH_ONLY: ListBounds = { start: 0, end: 0 }
 
-export interface VersionedContext extends RequestContext {
-  readonly view: Versioned
-}
-
-/** @throws RingKvError UNIMPLEMENTED, KEYSPACE_UNKNOWN, KEY_INVALID */
+/** @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID */
 export function decodePop(
-  context: VersionedContext,
+  context: RequestContext,
   request: wire.ListPopRequest.$Properties,
 ): PopOperation {
-  requireFeature(context.view, 'listQueues', 'a pop')
   return {
     op: 'pop',
     keyspace: keyspaceOf(context, request.keyspace).id,

@@ -1,11 +1,11 @@
 /** Decodes what makes a put or delete the result of offline edits. */
 import { MalformedBytes } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
+import { requireFeature, type Versioned } from '../../../base/features.ts'
 import { keyText } from '../../../base/ids.ts'
 import { WRITER_BYTES } from '../../../model/receipts.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { bytesOf } from '../../../net/wire/request-context.ts'
+import { bytesOf, type RequestContext } from '../../../net/wire/request-context.ts'
 import type { OperationOf, TransactOperation } from '../../../shard/messages/command.ts'
 import { parsePatch, type PatchStep } from '../../../versions/json/patch-steps.ts'
 import { applySplice, DIGEST_BYTES, type OfflineBase } from '../../../versions/offline-base.ts'
@@ -17,11 +17,14 @@ import {
 import { listLength } from '../../../versions/types/list.ts'
 import { isWellFormedValue } from '../../../versions/value-codec.ts'
 import type { Value } from '../../../versions/value.ts'
-import type { VersionedContext } from './list-codec.ts'
 
 /** The memory for the receipts of a request, and that of one besides its key, in bytes. */
 const RECEIPT_BYTES_MAX = 64 << 20
 const RECEIPT_BYTES = 512
+
+export interface VersionedContext extends RequestContext {
+  readonly view: Versioned
+}
 
 /** @throws RingKvError UNIMPLEMENTED, INVALID_ARGUMENT */
 export function withOffline<Write extends OperationOf<'put' | 'delete'>>(

@@ -104,7 +104,7 @@ export function decodeQuery(
     keysOnly: request.keysOnly ?? false,
     reverse,
     anyReplica: false,
-    query: { ...withinBoundType(query), after: cursor?.key, isLegacy: cursor?.isLegacy },
+    query: { ...withinBoundType(query), after: cursor?.key },
     indexTitle,
   }
   return { page, floor: timestamp(Math.max(request.floor ?? 0, cursor?.at ?? 0)) }
@@ -135,7 +135,7 @@ export function decodeCount(
     throw invalid(`the cursor continues the snapshot at ${cursor.at}: omit the read timestamp`)
   if (counted >= options.limit) throw invalid("the cursor is beyond the limit: repeat its count's")
   const rest = page.query
-    ? { query: { ...page.query, after: cursor.key, isLegacy: cursor.isLegacy } }
+    ? { query: { ...page.query, after: cursor.key } }
     : rangeAfterKey(page, cursor.key, false)
   return { page: { ...page, ...rest, at: cursor.at }, floor, counted, ...options }
 }
@@ -144,7 +144,7 @@ export function decodeCount(
 export function encodeCountCursor(page: ScanPage, key: Key, counted: number): Buffer {
   const number = Buffer.alloc(COUNTED_BYTES)
   number.writeUIntBE(counted, 0, COUNTED_BYTES)
-  const cursor = { key, at: page.at, isLegacy: page.query?.isLegacy }
+  const cursor = { key, at: page.at }
   return Buffer.concat([number, encodeKeyCursor(countScope(page, counted), cursor)])
 }
 

@@ -207,7 +207,7 @@ function impliedPartition(
 ): Key | undefined {
   if (!determinesPartition(prefix, rule)) return undefined
   if (cursor === undefined) return prefix
-  // A scan that an older node began across partitions continues that way.
+  // A scan whose cursor is elsewhere on the ring continues across partitions.
   const isThere = cursor.position.token === tokenOf(keyspace, prefix, rule)
   return isThere && cursor.until === undefined ? prefix : undefined
 }

@@ -4,7 +4,6 @@
  * before anything is prepared. The error states the limit and the actual value.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { hasFeature, requireFeature } from '../../../base/features.ts'
 import { timestamp, type KeyRef, type OperationId, type Timestamp } from '../../../base/ids.ts'
 import { tokenOf } from '../../../model/token.ts'
 import type { Compare, TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
@@ -13,7 +12,8 @@ import type { RangeCheck, ReadCheck, WriteResult } from '../../../txn/types.ts'
 import { listRange, type ListBounds } from '../../../versions/list-access.ts'
 import { listOf } from '../../../versions/types/list-chunks.ts'
 import { isOrdered, valueBytes } from '../../../versions/value-codec.ts'
-import { encodeListRange, type VersionedContext } from './list-codec.ts'
+import { encodeListRange } from './list-codec.ts'
+import type { VersionedContext } from './offline-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import { type ReadKind, type WriteKind } from '../../../net/wire/operation-table.ts'
 import { encodeRow } from './read-codec.ts'
@@ -151,7 +151,6 @@ function decodeOperation(
   if (kind === undefined || !(kind in READS)) return decodeWrite(context, operation)
   // A length or range is read as a get, whose result `encodeTransactOutcome` cuts down.
   const get = operation[kind as ReadKind]!
-  if (kind !== 'get') requireFeature(context.view, 'listQueues', 'a length or range read')
   if ((get.at ?? 0) !== 0) throw invalid('a get inside a transaction cannot specify a read time')
   const keyspace = keyspaceOf(context, get.keyspace).id
   return { op: 'get', keyspace, key: keyOf(context, get.key) }
@@ -233,7 +232,7 @@ function decodeReadRange(context: VersionedContext, range: wire.ReadRange.$Prope
       `a scanned range of ${rows.length} rows, more than the limit of ${RANGE_ROWS_MAX}; read less, or outside the transaction`,
     )
   }
-  const namesPartition = rows.length === 0 && hasFeature(context.view, 'emptyRanges')
+  const namesPartition = rows.length === 0
   return {
     keyspace: keyspace.id,
     token: tokenOf(keyspace.id, partition, keyspace.partition),

@@ -4,7 +4,6 @@
  * would accept.
  */
 import { invalid } from '../../../base/errors.ts'
-import { hasFeature, requireFeature } from '../../../base/features.ts'
 import { timestamp, type OperationId } from '../../../base/ids.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import type { WriteResult } from '../../../txn/types.ts'
@@ -15,8 +14,7 @@ import { valueBytes } from '../../../versions/value-codec.ts'
 import { encodeOutcome } from '../../../net/wire/conflict-codec.ts'
 import { withStoredRules } from '../../common/cluster/stored-rules.ts'
 import { decodeEditTimes, decodeRules, decodeValueOf } from './document-codec.ts'
-import type { VersionedContext } from './list-codec.ts'
-import { withOffline } from './offline-codec.ts'
+import { withOffline, type VersionedContext } from './offline-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import { decodePolicy } from '../../../net/wire/policy-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
@@ -62,29 +60,22 @@ export function decodePut(
   if (request.offline) put = withOffline(context, put, request.offline)
   if (request.merge?.length) put = { ...put, mergeRules: decodeRules(value, request.merge) }
   if (collections !== undefined) put = withStoredRules(put, collections)
-  if (request.editTimes && hasFeature(context.view, 'fieldMerges')) {
-    put = { ...put, editTimes: decodeEditTimes(put, request.editTimes) }
-  }
-  if (request.deletedAt || request.examinedAt) put = withOfflineTimes(context, put, request)
+  if (request.editTimes) put = { ...put, editTimes: decodeEditTimes(put, request.editTimes) }
+  if (request.deletedAt || request.examinedAt) put = withOfflineTimes(put, request)
   const problem = expiryProblem(put.expiry)
   if (problem !== undefined) throw invalid(problem)
   const ttlMicros = request.ttlMicros ?? 0
-  if (request.keepExpiry !== true) return ttlMicros === 0 ? put : withTtl(context, put, ttlMicros)
+  if (request.keepExpiry !== true) return ttlMicros === 0 ? put : withTtl(put, ttlMicros)
   if (ttlMicros !== 0 || (put.ownDots.length === 0 && !put.offline)) {
     throw invalid('only an offline edit (with own dots) without a TTL can keep the expiry')
   }
-  return hasFeature(context.view, 'relativeTtls') ? { ...put, keepExpiry: true } : put
+  return { ...put, keepExpiry: true }
 }
 
-function withOfflineTimes(
-  { view }: VersionedContext,
-  put: Put,
-  { deletedAt, examinedAt }: wire.PutRequest.$Properties,
-): Put {
+function withOfflineTimes(put: Put, { deletedAt, examinedAt }: wire.PutRequest.$Properties): Put {
   if ((put.ownDots.length === 0 && !put.offline) || (deletedAt ?? 0) > (put.ownDots.at(-1) ?? 0)) {
     throw invalid('deleted_at and examined_at need own dots, and deleted_at is at most the last')
   }
-  if (!hasFeature(view, 'actualDeletions')) return put
   return {
     ...put,
     ...(deletedAt ? { deletedAt } : undefined),
@@ -92,12 +83,10 @@ function withOfflineTimes(
   }
 }
 
-/** An older cluster falls back on the absolute expiry that the client computed. */
-function withTtl({ view }: VersionedContext, put: Put, ttlMicros: number): Put {
+/** The TTL takes precedence over an expiry that the client has also sent. */
+function withTtl(put: Put, ttlMicros: number): Put {
   if (put.offline) throw invalid('an offline write has an expiry instead of a TTL')
-  if (hasFeature(view, 'relativeTtls')) return { ...put, expiry: timestamp(0), ttlMicros }
-  if (put.expiry === 0) requireFeature(view, 'relativeTtls', 'ttl_micros without an expiry')
-  return put
+  return { ...put, expiry: timestamp(0), ttlMicros }
 }
 
 /** @throws RingKvError */
@@ -128,9 +117,7 @@ export function decodeIncrement(
     // Zero is not on the wire, and the generated default is a number.
     by: BigInt(request.by ?? 0),
   } as const
-  if (!request.ttlMicros) return increment
-  requireFeature(context.view, 'documents', 'an increment with a TTL')
-  return { ...increment, ttlMicros: request.ttlMicros }
+  return request.ttlMicros ? { ...increment, ttlMicros: request.ttlMicros } : increment
 }
 
 /** @throws RingKvError */
@@ -145,9 +132,7 @@ export function decodeListEdit(
   const elements = decodeScalars(request.elements)
   if (addsData) checkValueSize(context, key, valueBytes(listOf(elements)))
   const edit = { op, keyspace, key, elements }
-  return request.omitValue === true && hasFeature(context.view, 'listQueues')
-    ? { ...edit, omitValue: true }
-    : edit
+  return request.omitValue === true ? { ...edit, omitValue: true } : edit
 }
 
 function decodeOwnDots(dots: readonly number[] | null | undefined): readonly number[] {

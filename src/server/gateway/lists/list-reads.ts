@@ -1,6 +1,5 @@
 /** Length and range reads of lists. The gateway reads the key, and responds with only that part. */
 import { RingKvError } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
 import { keyText } from '../../../base/ids.ts'
 import { describeValue } from '../../../base/describe-value.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -20,7 +19,6 @@ export function readListRange(
   body: wire.GetRequest.$Properties,
   bounds: ListBounds,
 ): void {
-  requireFeature(context.cluster.view, 'listQueues', 'a length or range read')
   const get = decodeGet(context.cluster, body)
   context.checkReadTime(get.at)
   const token = context.tokenOf(get.keyspace, get.keys[0]!)
@@ -34,7 +32,7 @@ export function readListRange(
       return
     }
     const found = reply.rows[0]!
-    const row = get.at === 0 ? asNewest(context.cluster.view, get.keyspace, found, false) : found
+    const row = get.at === 0 ? asNewest(get.keyspace, found, false) : found
     const range = encodeListRange(row, bounds)
     const keyspaceId = read.at === 0 ? 0 : read.keyspace
     if (range === undefined) context.respondError(from, request.id, typeMismatch('the read', row))

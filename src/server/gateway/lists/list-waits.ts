@@ -1,7 +1,6 @@
 /** The `ListWait` requests that are open on this gateway, with one queue for each list. */
 import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
 import { REQUEST_BYTES } from '../../flow/memory/pools.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -35,11 +34,10 @@ export class ListWaits {
     })
   }
 
-  /** @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, OVERLOADED, SHUTTING_DOWN, UNIMPLEMENTED */
+  /** @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, OVERLOADED, SHUTTING_DOWN */
   wait(from: Requester, request: wire.Request, body: wire.ListWaitRequest.$Properties): void {
     const { context } = this
     if (this.isDraining) throw shuttingDownError()
-    requireFeature(context.cluster.view, 'listQueues', 'a wait for a list')
     const keyspace = keyspaceOf(context.cluster, body.keyspace).id
     const key = keyOf(context.cluster, body.key)
     const keyspaceName = body.keyspace || DEFAULT_KEYSPACE_NAME

@@ -49,7 +49,7 @@ export function readHistory(
       respond(true)
       return
     }
-    const encoded = encodeRow(withContext(context.cluster.view, read.keyspace, row, false))
+    const encoded = encodeRow(withContext(read.keyspace, row, false))
     const clock = peekContext(row.context)?.clock
     rows.push({ ...encoded, clock: clock === undefined ? null : encodeClock(clock) })
     if (row.value !== undefined) bytes += valueBytes(row.value)

@@ -7,21 +7,18 @@
  * fails the page. Tokens that the reply does not cover are requested again.
  *
  * A node whose key index is not built yet returns no rows. In the round's turn it is asked to pass
- * all its keys instead. Older nodes cannot, and that does not get far among deleted keys. The
- * tokens are then read completely in ring order, and the merge keeps the first keys.
+ * all its keys instead. That does not get far among deleted keys, so later rounds read the tokens
+ * completely in ring order, and the merge keeps the first keys.
  *
  * A query has no such fallback: it waits briefly for a node that has not heard of its index, and
- * fails while a node is building it. If that node has the index in the legacy format, the whole
- * page is read again in that format.
+ * fails while a node is building it.
  */
-import { invalid, rejectionError, RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
+import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import type { Key, NodeId, ShardId, Token } from '../../../base/ids.ts'
 import { tokenOf } from '../../../model/token.ts'
 import { SCAN_ROWS_MAX, type ScanPosition } from '../codec/read-codec.ts'
 import type { KeyRange } from '../access/scan-bounds.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
-import { inFormat } from '../../../versions/indexes/index-query.ts'
 import { joinRanges, subtractRanges, tokenCount } from '../../../shard/token-ranges.ts'
 import type { ReadReply, ReadRow } from '../../../shard/messages/request.ts'
 import type { IndexQuery } from '../../../versions/indexes/types.ts'
@@ -149,7 +146,6 @@ export class OrderedRound {
     }
     this.reads.read(ranges[0]!.start, read, (reply) => {
       if (reply instanceof RingKvError) this.reads.fail(reply)
-      else if (currentAt && hasExpired(reply.rows, currentAt)) this.reads.abandonTimestamp()
       else if (!this.reads.adoptTimestamp(reply.readAt)) return
       else if (reply.isIndexed) {
         const rows = placedRows(reply).filter(({ key }) => isOfPartition(key))
@@ -163,27 +159,7 @@ export class OrderedRound {
   }
 
   /** A reply without `progress` is from a node that does not know the index. */
-  private awaitIndex(
-    ranges: TokenRange[],
-    { progress, hasLegacy }: OrderedReply,
-    attempt: number,
-  ): void {
-    const { page } = this.reads
-    const query = page.query!
-    const legacy = hasLegacy === true ? inFormat(query, true) : undefined
-    if (legacy !== undefined) {
-      this.reads.restartAs({ ...page, query: legacy })
-      return
-    }
-    const isUpgraded = hasFeature(this.context.cluster.view, 'typedIndexes')
-    if (isUpgraded && progress === undefined && inFormat(query, false) === undefined) {
-      this.reads.fail(
-        invalid(
-          `an upgrade has corrected the order of ${page.indexTitle!} since the cursor was issued: start again without a cursor`,
-        ),
-      )
-      return
-    }
+  private awaitIndex(ranges: TokenRange[], { progress }: OrderedReply, attempt: number): void {
     const hasWaited = attempt * UNKNOWN_INDEX_PAUSE_MS >= MAP_PROPAGATION_MS || this.reads.isLate
     if (progress !== undefined || hasWaited) {
       this.reads.fail(indexBuilding(this.reads.page.indexTitle!, progress))
@@ -198,7 +174,7 @@ export class OrderedRound {
 
   private startWalks(): void {
     const ranges = this.unindexed.splice(0)
-    this.nodesMayWalk = this.plan.growth === 1 && hasFeature(this.context.cluster.view, 'keyWalks')
+    this.nodesMayWalk = this.plan.growth === 1
     if (this.nodesMayWalk) this.request(joinRanges(ranges), 0)
     else {
       // A reply that fills the page narrows the range of all later requests, so start with few.
@@ -267,11 +243,6 @@ function indexBuilding(title: string, progress: number | undefined): RingKvError
       : `has built ${Math.floor(progress * 100)}% of ${title}`
   const message = `a node ${state}: retry later; "kvctl status" shows the progress of builds`
   return rejectionError('INDEX_BUILDING', message, { retryAfterMs: BUILDING_RETRY_MS })
-}
-
-/** A leader of release 0.11.0 leaves this check to the gateway. */
-function hasExpired(rows: readonly ReadRow[], at: number): boolean {
-  return rows.some(({ expiry }) => expiry !== 0 && expiry <= at)
 }
 
 function placedRows({ rows, positions }: OrderedReply): readonly PlacedRow[] {

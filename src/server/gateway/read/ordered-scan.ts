@@ -68,10 +68,9 @@ export function readOrderedPage(reads: PageReads): void {
     end: (completeTo) => {
       const key = longEnd === undefined ? completeTo : next && shortened(longEnd, next)
       const { at } = reads.page
-      const isLegacy = query?.isLegacy
-      const cursor = key === undefined ? null : encodeKeyCursor(cursorScope!, { key, at, isLegacy })
+      const cursor = key === undefined ? null : encodeKeyCursor(cursorScope!, { key, at })
       const page = { rows: held.map(encodeRow), cursor, readAt: at, keyspaceId: keyspace }
-      if (query !== undefined) reads.respond({ query: { ...page, index, currentOrder: !isLegacy } })
+      if (query !== undefined) reads.respond({ query: { ...page, index, currentOrder: true } })
       else reads.respond({ scan: { ...page, reverse, keyOrder: true } })
     },
   })

@@ -141,7 +141,7 @@ export class PageReads {
   }
 
   /** Discards what has been read, and reads this page instead. */
-  restartAs(page: ScanPage, pauseMs = 0): void {
+  private restartAs(page: ScanPage, pauseMs = 0): void {
     if (this.isFinished) return
     this.finish()
     const { context, from, request, run } = this

@@ -4,7 +4,6 @@
  * it, and the page starts again at the current time if it was wrong. See
  * docs/internals/transactions.md "Queries of unchanged data".
  */
-import { hasFeature } from '../../../base/features.ts'
 import { timestamp, TOKEN_END, type Timestamp } from '../../../base/ids.ts'
 import type { ShardMachine } from '../../../shard/machine.ts'
 import type { ScanPage } from '../codec/read-codec.ts'
@@ -41,8 +40,7 @@ export class QueryTimestamps {
    * @returns undefined to read at the current time
    */
   earlier(page: ScanPage, floor: Timestamp): Timestamp | undefined {
-    if (page.query === undefined || !hasFeature(this.context.cluster.view, 'unloggedQueries'))
-      return undefined
+    if (page.query === undefined) return undefined
     const now = page.at
     const machines = this.localMachines()
     const logged = machines.reduce((least, it) => Math.min(least, it.lastTimestamp), Infinity)

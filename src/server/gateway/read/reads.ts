@@ -3,7 +3,7 @@
  * request and choose its read timestamp.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { hasFeature, requireFeature } from '../../../base/features.ts'
+import { hasFeature } from '../../../base/features.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import {
@@ -17,7 +17,6 @@ import {
 } from '../codec/read-codec.ts'
 import { decodeCount, decodeQuery, type QueryPage } from '../codec/query-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
-import { inFormat } from '../../../versions/indexes/index-query.ts'
 import type { Authorizer } from '../access/authorizer.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { chooseReadTimestamp, currentTimestamp, isStrict } from './read-timestamp.ts'
@@ -44,8 +43,6 @@ export class GatewayReads {
     const { context } = this
     const read = decodeGet(context.cluster, body)
     const contextIfMissing = body.contextIfMissing === true
-    if (contextIfMissing)
-      requireFeature(context.cluster.view, 'documents', 'the context of a missing key')
     context.checkReadTime(read.at)
     const token = context.tokenOf(read.keyspace, read.keys[0]!)
     const routed = isStrict(body)
@@ -59,7 +56,7 @@ export class GatewayReads {
       }
       const found = reply.rows[0]!
       const present = read.at === 0 ? asNewest : withContext
-      const row = encodeRow(present(context.cluster.view, read.keyspace, found, contextIfMissing))
+      const row = encodeRow(present(read.keyspace, found, contextIfMissing))
       const { readAt } = reply
       const get = routed.at === 0 ? { row, readAt } : { row, readAt, keyspaceId: routed.keyspace }
       from.respond(id, { get })
@@ -81,7 +78,7 @@ export class GatewayReads {
         const { readAt } = result
         const present = requested.at === 0 && body.inTransaction !== true ? asNewest : withContext
         const rows = result.rows.map((row) =>
-          present(context.cluster.view, read.keyspace, row, body.contextIfMissing === true),
+          present(read.keyspace, row, body.contextIfMissing === true),
         )
         const batchGet: wire.BatchGetResponse.$Properties = { rows: rows.map(encodeRow), readAt }
         if (body.inTransaction === true) {
@@ -106,8 +103,6 @@ export class GatewayReads {
     const ordered = hasDefaultOrder ? withDefaultOrder(body) : body
     const page = decodeScan(context.cluster, ordered, context.options.clusterId)
     const isKeyOrder = page.cursorScope !== undefined
-    if (isKeyOrder) requireFeature(context.cluster.view, 'keyIndex', 'a scan in key order')
-    if (page.reverse) requireFeature(context.cluster.view, 'reverseScans', 'a reverse scan')
     context.checkReadTime(page.at)
     const run =
       isKeyOrder && page.token === undefined
@@ -118,16 +113,14 @@ export class GatewayReads {
 
   query(from: Requester, request: wire.Request, body: wire.QueryRequest.$Properties): void {
     const { cluster, options } = this.context
-    requireFeature(cluster.view, 'collections', 'a query')
-    this.checkPartition(request, body)
+    checkPartition(request, body)
     const page = decodeQuery(cluster, body, options.clusterId, this.authorizerOf(from))
     this.readNow(from, request, page, readOrderedPage)
   }
 
   count(from: Requester, request: wire.Request, body: wire.CountRequest.$Properties): void {
     const { cluster } = this.context
-    requireFeature(cluster.view, body.collection ? 'collections' : 'keyIndex', 'a count')
-    this.checkPartition(request, body)
+    checkPartition(request, body)
     const count = decodeCount(
       cluster,
       body,
@@ -136,18 +129,6 @@ export class GatewayReads {
     )
     const run = request.countPartition && !count.page.query ? countPartition : countOrdered
     this.readNow(from, request, count, (reads) => run(reads, count))
-  }
-
-  /** A partition has its own kinds of requests, because an older node would ignore a new field. */
-  private checkPartition(
-    request: wire.Request,
-    { partitionOf, at }: Pick<wire.QueryRequest.$Properties, 'partitionOf' | 'at'>,
-  ): void {
-    if (isOfPartition(request) !== Boolean(partitionOf?.length))
-      throw invalid('QueryPartition and CountPartition need partition_of, and only they take it')
-    const what = at ? 'a query or count in a transaction' : 'a query or count of one partition'
-    if (at || partitionOf?.length)
-      requireFeature(this.context.cluster.view, 'partitionQueries', what)
   }
 
   private authorizerOf({ identity }: Requester): Authorizer | undefined {
@@ -162,13 +143,10 @@ export class GatewayReads {
     run: (reads: PageReads) => void,
   ): void {
     const { context } = this
-    const isLegacy = !hasFeature(context.cluster.view, 'typedIndexes')
-    // A cursor that cannot be converted continues in its own format.
-    const query = page.query && (inFormat(page.query, isLegacy) ?? page.query)
     const mayWalk = page.at !== 0 || isOfPartition(request)
     if (mayWalk) context.checkReadTime(page.at || floor)
     const at = mayWalk ? page.at : currentTimestamp(context, floor)
-    const current = { ...page, at, query, mayWalk, floor }
+    const current = { ...page, at, mayWalk, floor }
     const asQuery = request.query ?? request.queryPartition
     if (asQuery?.sameSnapshot === true && page.isResumed && page.at === 0) {
       run(new PageReads(context, from, request, { ...current, at: floor }, run))
@@ -204,6 +182,14 @@ export class GatewayReads {
         : [page.token]
     return { ...page, at: chooseReadTimestamp(context, body, tokens), anyReplica: true }
   }
+}
+
+function checkPartition(
+  request: wire.Request,
+  { partitionOf }: Pick<wire.QueryRequest.$Properties, 'partitionOf'>,
+): void {
+  if (isOfPartition(request) !== Boolean(partitionOf?.length))
+    throw invalid('QueryPartition and CountPartition need partition_of, and only they take it')
 }
 
 function isOfPartition({ body }: wire.Request): boolean {

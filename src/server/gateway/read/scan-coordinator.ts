@@ -22,7 +22,6 @@
  */
 import { partitionPoint } from '../../../base/binary-search.ts'
 import { RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../../base/ids.ts'
 import { tokenOf } from '../../../model/token.ts'
 import { encodeKeyCursor } from '../../../net/wire/key-cursor.ts'
@@ -293,11 +292,10 @@ export class ScanCoordinator {
    */
   private segmentsFrom(position: ScanPosition): wire.ScanPart.$Properties[] {
     const { token, after } = this.page
-    const supportsSegments = hasFeature(this.context.cluster.view, 'parallelScans')
     const pageTokens = position.token - (after?.token ?? 0)
     const segmentTokens = Math.floor(pageTokens * SEGMENT_SHARE)
     const isDivisible = token === undefined && this.until === RING_END && segmentTokens > 0
-    if (!supportsSegments || !isDivisible || !this.isFull) return []
+    if (!isDivisible || !this.isFull) return []
     const segments: wire.ScanPart.$Properties[] = []
     const add = (begin: ScanPosition, end: number): void => {
       const cursor = encodeCursor(this.page, begin, this.at, end)

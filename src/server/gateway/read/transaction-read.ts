@@ -3,7 +3,6 @@
  * first reads choose, with the interval in which the rows are known to be valid. A shard logs an
  * entry only if that interval would otherwise be empty, or end before the client needs it to.
  */
-import { hasFeature } from '../../../base/features.ts'
 import { timestamp } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { PointRead } from '../codec/read-codec.ts'
@@ -21,9 +20,7 @@ export function readForTransaction(
   const floor = timestamp(body.floor ?? 0)
   const at = given === 0 ? currentTimestamp(context, floor, { isValidatedLater: true }) : given
   const readUntil = (wanted: number): void => {
-    const minValidUntil = hasFeature(context.cluster.view, 'readIntervals')
-      ? timestamp(Math.min(wanted, at))
-      : undefined
+    const minValidUntil = timestamp(Math.min(wanted, at))
     readKeys(context, { kind: 'get', keyspace, keys, at, minValidUntil }, deadlineMs, (result) => {
       const valid = 'error' in result ? undefined : result.valid
       if (valid !== undefined && valid.from > valid.until) readUntil(valid.from)

@@ -291,7 +291,6 @@ export class GatewayContext {
    */
   visibleTo({ identity }: Requester, write: WriteOperation, result: Written): Written {
     const { access, cluster } = this.options
-    if (!hasFeature(cluster.view, 'documents')) return result
     if (!access.isSecure) return withPairedContexts(write, result)
     const { keyspace, key } = write
     const permissions = access.isStillValid(identity) && access.authorizerFor(identity).permissions

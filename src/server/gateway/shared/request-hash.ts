@@ -10,7 +10,6 @@
 import { xxh64, Xxh64 } from '@node-rs/xxhash'
 import { ByteWriter } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { GatherList } from '../../../base/gather-list.ts'
 import type { Key, KeyRef, KeyspaceId } from '../../../base/ids.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
@@ -26,7 +25,7 @@ export type RequestContent =
   | (KeyRef & { readonly kind: 'delete-range'; readonly start: Key; readonly end: Key })
   | Pick<CommandOf<'transact'>, 'kind' | 'reads' | 'ranges' | 'compares' | 'then' | 'otherwise'>
 
-type View = Pick<ClusterView, 'clusterVersion' | 'keyspace'>
+type View = Pick<ClusterView, 'keyspace'>
 
 const ANY_KEYSPACE = 0 as KeyspaceId
 const KINDS = ['write', 'delete-range', 'transact'] as const
@@ -37,9 +36,8 @@ const writer = new ByteWriter(SCRATCH_BYTES)
 /** A long text passes through this, because the hasher would encode a string as UTF-8. */
 const textBytes = Buffer.allocUnsafeSlow(16 * SCRATCH_BYTES)
 
-/** The low 48 bits of XXH64; undefined while some node cannot store one. */
-export function requestHashOf(view: View, content: RequestContent): number | undefined {
-  if (!hasFeature(view, 'requestHashes')) return undefined
+/** The low 48 bits of XXH64. */
+export function requestHashOf(view: View, content: RequestContent): number {
   writer.reset().u8(KINDS.indexOf(content.kind))
   if (content.kind === 'write') addOperation(view, content.write)
   else if (content.kind === 'delete-range') {
@@ -83,7 +81,7 @@ function addTransaction(
   writer.varint(reads.length).varint(ranges.length).varint(then.length).varint(otherwise.length)
   for (const read of reads) addName(view, read).latin1(read.key).varint(read.timestamp)
   for (const range of ranges) {
-    // The row that only names a partition depends on the cluster version.
+    // The row that only names a partition is not part of the request.
     const rows = range.rows.filter((row) => row.timestamp !== 0)
     addName(view, range).varint(rows.length)
     for (const row of rows) writer.latin1(row.key).varint(row.timestamp)

@@ -1,5 +1,4 @@
 /** Chooses the context and the timestamp that a client gets for a key without a value. */
-import { hasFeature, type Versioned } from '../../../base/features.ts'
 import { NEVER, type KeyspaceId } from '../../../base/ids.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { absentContext } from '../../../versions/context.ts'
@@ -10,14 +9,9 @@ import { lastChangeOf } from '../../../versions/expiry.ts'
  * would have missed the expiry.
  * @param isWanted the client has asked for a context even if the key has no value
  */
-export function withContext(
-  view: Versioned,
-  keyspace: KeyspaceId,
-  row: ReadRow,
-  isWanted: boolean,
-): ReadRow {
+export function withContext(keyspace: KeyspaceId, row: ReadRow, isWanted: boolean): ReadRow {
   if (row.value !== undefined) return row
-  const isMarked = isWanted ? hasFeature(view, 'documents') : countsAsDeleted(view, row)
+  const isMarked = isWanted || row.expiry !== NEVER
   return isMarked ? { ...row, context: absentContext(keyspace, row.key, row.context) } : row
 }
 
@@ -25,17 +19,8 @@ export function withContext(
  * As `withContext`, for a read of the newest version, whose timestamp a condition may compare. A
  * read at a given timestamp instead identifies the version, as history does.
  */
-export function asNewest(
-  view: Versioned,
-  keyspace: KeyspaceId,
-  row: ReadRow,
-  isWanted: boolean,
-): ReadRow {
+export function asNewest(keyspace: KeyspaceId, row: ReadRow, isWanted: boolean): ReadRow {
   if (row.value !== undefined) return row
-  const marked = withContext(view, keyspace, row, isWanted)
-  return countsAsDeleted(view, row) ? { ...marked, timestamp: lastChangeOf(row) } : marked
-}
-
-function countsAsDeleted(view: Versioned, { expiry }: ReadRow): boolean {
-  return expiry !== NEVER && hasFeature(view, 'seenDeletions')
+  const marked = withContext(keyspace, row, isWanted)
+  return row.expiry === NEVER ? marked : { ...marked, timestamp: lastChangeOf(row) }
 }

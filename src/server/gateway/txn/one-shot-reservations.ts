@@ -10,7 +10,7 @@ import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReservedKey } from '../../../shard/messages/request.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { KeyAcquisition, keysByShard, waitLeftMs, type ShardKeys } from './key-acquisition.ts'
-import { releaseKeys, reservationProblem } from './reservation-steps.ts'
+import { releaseKeys, takesReservations } from './reservation-steps.ts'
 import { isSingleShard, qualifiedKey } from '../shared/shard-fragments.ts'
 import type { TransactionCall } from './transaction-call.ts'
 import type { Transaction } from './transaction-plan.ts'
@@ -36,10 +36,7 @@ export class OneShotReservations {
   start(from: Requester, call: TransactionCall, isRequested: boolean, run: () => void): void {
     const { transaction, tokens } = call.request
     if (isSingleShard(this.context.shards, tokens) || call.writeIdentity.resent) run()
-    else if (
-      (isRequested || this.isContended(transaction)) &&
-      reservationProblem(this.context) === undefined
-    ) {
+    else if ((isRequested || this.isContended(transaction)) && takesReservations(this.context)) {
       this.reserve(from, call, run)
     } else {
       call.onResponse = (error) => this.recordLoss(transaction, error)

@@ -1,16 +1,12 @@
 /** Renews and releases reservations at the shards that hold them. */
 import { RingKvError } from '../../../base/errors.ts'
-import { featureProblem } from '../../../base/features.ts'
 import { timestamp, type OperationId, type Token } from '../../../base/ids.ts'
 import { RESERVATION_LEASE_MS } from '../../../base/reservation-limits.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { participantsOf } from '../shared/shard-fragments.ts'
 
-/** Why this cluster takes no reservations; undefined if it does. */
-export function reservationProblem({ cluster: { view } }: GatewayContext): string | undefined {
-  return view.settings.reservationMaxMs === 0
-    ? 'reservations are disabled, because the setting reservationMaxMs is 0'
-    : featureProblem(view, 'reservations')
+export function takesReservations({ cluster }: GatewayContext): boolean {
+  return cluster.view.settings.reservationMaxMs > 0
 }
 
 /**

@@ -3,7 +3,6 @@
  * only to release them when the session ends. A reservation that it forgets ends with its lease.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { featureProblem } from '../../../base/features.ts'
 import { operationKey, timestamp, type OperationId, type Token } from '../../../base/ids.ts'
 import { RESERVATION_LEASE_MS, RESERVATION_WAIT_MS } from '../../../base/reservation-limits.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -17,7 +16,7 @@ import type { ReadRow, ReservedKey } from '../../../shard/messages/request.ts'
 import { rowBytes } from '../../common/calls/row-bytes.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { KeyAcquisition, keysByShard, type AcquisitionResult } from './key-acquisition.ts'
-import { releaseKeys, reservationProblem, sendToHolders } from './reservation-steps.ts'
+import { releaseKeys, sendToHolders, takesReservations } from './reservation-steps.ts'
 import { participantsOf, qualifiedKey, tokensOf } from '../shared/shard-fragments.ts'
 
 interface SessionReservation {
@@ -50,7 +49,7 @@ export class GatewayReservations {
     const named = decodeReservedKeys(context.cluster, body.keys)
     const floor = timestamp(body.floor ?? 0)
     context.checkReadTime(floor)
-    const keys = this.supported(body.keys!, this.permitted(from, body.keys!, named))
+    const keys = this.permitted(from, body.keys!, named)
     const shards = keysByShard(
       context,
       keys.filter((key) => key !== undefined),
@@ -113,8 +112,10 @@ export class GatewayReservations {
   }
 
   private idOf(from: Requester, body: wire.ReservationRequest.$Properties): OperationId {
-    const problem = reservationProblem(this.context)
-    if (problem !== undefined) throw new RingKvError('UNIMPLEMENTED', problem)
+    if (!takesReservations(this.context)) {
+      const message = 'reservations are disabled, because the setting reservationMaxMs is 0'
+      throw new RingKvError('UNIMPLEMENTED', message)
+    }
     return this.context.storedId(from, decodeOperationId(body.id, from.client))
   }
 
@@ -142,18 +143,6 @@ export class GatewayReservations {
       if (!permissions.coversKey('write', keyspace, bytes)) return undefined
       return permissions.coversKey('read', keyspace, bytes) ? key : { ...key, withRow: false }
     })
-  }
-
-  /** Leaves out the optional ranges while a leader may not know them. */
-  private supported(
-    named: readonly wire.ReserveKey.$Properties[],
-    keys: readonly (ReservedKey | undefined)[],
-  ): readonly (ReservedKey | undefined)[] {
-    const problem = featureProblem(this.context.cluster.view, 'rangeReservations')
-    if (problem === undefined) return keys
-    if (named.some(({ range, optional }) => range && optional !== true))
-      throw new RingKvError('UNIMPLEMENTED', problem)
-    return keys.map((key) => (key?.range ? undefined : key))
   }
 
   /** @param startMs the latest time at which the lease begins */

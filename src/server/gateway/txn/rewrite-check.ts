@@ -4,7 +4,6 @@
  * cannot be taken back. So if a transaction edits enough keys to exceed the limit, the gateway
  * first reads their sizes and adds them up for each node.
  */
-import { hasFeature } from '../../../base/features.ts'
 import { timestamp, type NodeId } from '../../../base/ids.ts'
 import { rewriteBytesOf } from '../../../config/memory.ts'
 import { isEdit, rewriteLimitOf, rewritesTooMuch } from '../../../shard/evaluation/rewrites.ts'
@@ -27,12 +26,12 @@ export function checkRewrites(
   commit: () => void,
 ): void {
   const { context, deadlineMs } = call
-  const { limits, view } = context.cluster
+  const { limits } = context.cluster
   const rewriteBytes = rewriteBytesOf(context.options.config.memory)
   const limit = rewriteLimitOf({ rewriteBytes, limits })
   const keysMax = limit / limits.valueBytes
   const edited = operations.length > keysMax ? rewritesIn(context, operations) : []
-  if (edited.length <= keysMax || !hasFeature(view, 'rewriteLimit')) {
+  if (edited.length <= keysMax) {
     commit()
     return
   }

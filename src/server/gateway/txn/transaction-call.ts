@@ -129,9 +129,7 @@ export class TransactionCall {
       const operations = this.operationsOf(outcome)
       const { context, from, deadlineMs } = this
       const results = outcome.results.map((row, i) =>
-        'outcome' in row
-          ? row
-          : asNewest(context.cluster.view, operations[i]!.keyspace, row, false),
+        'outcome' in row ? row : asNewest(operations[i]!.keyspace, row, false),
       )
       const shown = { ...outcome, results }
       if (this.message.transact?.returnContexts !== true) this.succeed(shown)

@@ -3,7 +3,6 @@
  * and the keys of all gets, from which the branch is chosen. These reads are validated when the
  * branch commits.
  */
-import { hasFeature } from '../../../base/features.ts'
 import { timestamp } from '../../../base/ids.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { PointRead } from '../codec/read-codec.ts'
@@ -25,9 +24,8 @@ export function runReadPhase(call: TransactionCall, done: (found: ReadPhaseResul
   const reads: PointRead[] = []
   const at = timestamp(0)
   // A few conditions on versions share the read of the values, which saves requests.
-  const { limits, view } = call.context.cluster
-  const readsSizes =
-    others.length * limits.valueBytes > WHOLE_BYTES_MAX && hasFeature(view, 'rewriteLimit')
+  const { limits } = call.context.cluster
+  const readsSizes = others.length * limits.valueBytes > WHOLE_BYTES_MAX
   for (const [keyspace, keys] of readsSizes ? whole : keysByKeyspace([...compares, ...gets]))
     reads.push({ kind: 'get', keyspace, keys: [...keys], at })
   for (const [keyspace, keys] of readsSizes ? keysByKeyspace(others) : [])

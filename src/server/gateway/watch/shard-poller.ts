@@ -1,22 +1,13 @@
 /**
  * Long-polls one shard's leader for the events of a watch. It pauses while it holds events that
  * have not been taken, which applies backpressure. The protocol is in calls/watch-protocol.ts.
- *
- * A leader of an earlier release reuses response numbers when it restarts a watcher. If such a
- * leader executes two copies of a request, it can mistake the acknowledgment of one response for
- * that of the other, and skip events. So when a request may have been duplicated and its response
- * has a reusable number, the poller continues from its resolved timestamp under a new watcher name.
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import type { ResolvedRange, Watch } from '../codec/watch-codec.ts'
 import type { Read, ReadReply, ReadRow } from '../../../shard/messages/request.ts'
 import { rowBytes } from '../../common/calls/row-bytes.ts'
-import {
-  CANCEL_BYTES,
-  isUniqueResponseNumber,
-  LONG_POLL_MS,
-} from '../../common/calls/watch-protocol.ts'
+import { CANCEL_BYTES, LONG_POLL_MS } from '../../common/calls/watch-protocol.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'
 
@@ -70,10 +61,8 @@ export class ShardPoller {
   bytes = 0
   private readonly owner: PollerOwner
   private name: string
-  /** Number of the last response. */
+  /** Number of the last response; 0 = none yet. */
   private lastResponseNumber = 0
-  /** Some request under this name may have been executed twice. */
-  private mayBeDuplicated = false
   private hasResponded = false
   /** When the request in flight was sent, in monotonic milliseconds; undefined = there is none. */
   private sentMs: number | undefined
@@ -97,7 +86,6 @@ export class ShardPoller {
   poll(): void {
     if (this.isClosed) return
     const { context, pollBytes } = this.owner
-    let copies = 0
     this.sentMs = context.options.monotonic.monotonicMs()
     const read = this.changesRead(this.at, pollBytes)
     const deadlineMs = this.sentMs + (this.takenUpTo === 0 ? START_TIMEOUT_MS : POLL_TIMEOUT_MS)
@@ -105,9 +93,6 @@ export class ShardPoller {
       // The router gives up when this returns false, which ends the leader search of a closed
       // watch.
       span: { isSingleShard: () => !this.isClosed, onSplit: () => (this.sentMs = undefined) },
-      onForward: () => {
-        if (++copies > 1) this.mayBeDuplicated = true
-      },
     })
   }
 
@@ -127,7 +112,9 @@ export class ShardPoller {
   drop(): void {
     this.at = this.takenUpTo
     this.take()
-    this.restartUnderNewName()
+    this.cancelWatcher()
+    this.name = this.owner.newName()
+    this.lastResponseNumber = 0
     this.isDropped = true
   }
 
@@ -155,8 +142,6 @@ export class ShardPoller {
     const { context, fallbackStart } = this.owner
     const isStarting = this.takenUpTo === 0
     this.hasResponded = false
-    // The failed request may still reach the leader.
-    this.mayBeDuplicated = true
     if (isStarting) this.at = this.takenUpTo = fallbackStart
     context.router.options.scheduler.after(Math.max(RETRY_DELAY_MS, retryAfterMs), () =>
       this.poll(),
@@ -170,7 +155,6 @@ export class ShardPoller {
       this.cancelWatcher()
       return
     }
-    if (this.mayBeDuplicated && !isUniqueResponseNumber(sent)) this.restartUnderNewName()
     this.hasResponded = true
     if (end < this.end) this.owner.split(this, end)
     const isStarting = this.takenUpTo === 0
@@ -185,18 +169,10 @@ export class ShardPoller {
     if (rows.length === 0) this.poll()
   }
 
-  private restartUnderNewName(): void {
-    this.cancelWatcher()
-    this.name = this.owner.newName()
-    this.lastResponseNumber = 0
-    this.mayBeDuplicated = false
-  }
-
   /** Best effort: a leader also expires a watcher that stops polling. */
   private cancelWatcher(): void {
-    if (!isUniqueResponseNumber(this.lastResponseNumber)) return
+    if (this.lastResponseNumber === 0) return
     const { router, options } = this.owner.context
-    // Timestamp 0, so that a new leader of an earlier release responds without searching history.
     const read = this.changesRead(timestamp(0), CANCEL_BYTES)
     const deadlineMs = options.monotonic.monotonicMs() + CANCEL_TIMEOUT_MS
     router.read(this.start, read, deadlineMs, () => undefined)

@@ -6,7 +6,6 @@
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { REQUEST_BYTES } from '../../flow/memory/pools.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -32,11 +31,7 @@ const PROGRESS_RESPONSES_PER_TICK = 256
 const TICKS_FOR_ALL = 32
 /** A watch is removed when its client has not polled for this long, in milliseconds. */
 const IDLE_TIMEOUT_MS = 30_000
-/**
- * While its own node is silent, an SDK before 0.12.0 polls others, and then leaves them without
- * notice. A watch that was resumed here for less than this many milliseconds is therefore not
- * reported as stalled.
- */
+/** A client that leaves within this many milliseconds after the node was cut off has failed over. */
 const FAILOVER_MS = 15_000
 /** Bytes of one range in a resume token. */
 const TOKEN_RANGE_BYTES = 13
@@ -50,8 +45,6 @@ interface WatchEntry {
   readonly name: string
   /** Monotonic time at which this node received the watch. */
   readonly createdMs: number
-  /** Whether the watch came with a token, possibly from another node. */
-  readonly wasResumed: boolean
 }
 
 export class GatewayWatches implements WatchHost {
@@ -103,7 +96,7 @@ export class GatewayWatches implements WatchHost {
 
   /**
    * @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM,
-   * OVERLOADED, SHUTTING_DOWN, SNAPSHOT_TOO_OLD, UNIMPLEMENTED, WRONG_CLUSTER
+   * OVERLOADED, SHUTTING_DOWN, SNAPSHOT_TOO_OLD, WRONG_CLUSTER
    */
   poll(from: Requester, request: wire.Request, body: wire.WatchRequest.$Properties): void {
     if (this.isDraining) throw shuttingDownError()
@@ -164,7 +157,6 @@ export class GatewayWatches implements WatchHost {
     const watch = decodeWatch(context.cluster, body, this.clusterFingerprint)
     this.checkStartTimestamp(body.from ?? 0)
     this.checkNotBeforeRestore(watch, body)
-    this.checkClusterVersion(watch)
     this.remove(from, watchId)
     const bytes = this.bytesOf(watch, body)
     if (!budget.take(bytes)) {
@@ -179,8 +171,7 @@ export class GatewayWatches implements WatchHost {
     if (clientWatches === undefined)
       this.clientWatches.set(from, (clientWatches = new Map<number, WatchEntry>()))
     const name = body.keyspace || DEFAULT_KEYSPACE_NAME
-    const { activeMs: createdMs, hasToken: wasResumed } = clientWatch
-    clientWatches.set(watchId, { clientWatch, bytes, name, createdMs, wasResumed })
+    clientWatches.set(watchId, { clientWatch, bytes, name, createdMs: clientWatch.activeMs })
     this.timer ??= context.router.options.scheduler.every(TICK_MS, () => this.tick())
     this.sources.add(clientWatch)
     return clientWatch
@@ -220,17 +211,6 @@ export class GatewayWatches implements WatchHost {
     )
   }
 
-  /**
-   * Older leaders cannot decode a progress interval, and the client may resume a partition watch on
-   * an older gateway.
-   * @throws RingKvError UNIMPLEMENTED
-   */
-  private checkClusterVersion({ isOfPartition, progressMs }: Watch): void {
-    if (isOfPartition === undefined && progressMs === undefined) return
-    const what = 'a watch of a partition or with a progress interval'
-    requireFeature(this.context.cluster.view, 'changeIndex', what)
-  }
-
   /** Ends a watch whose keyspace has lost its name. A drop is reported by the leaders. */
   private checkName({ clientWatch, name }: WatchEntry): void {
     const { cluster } = this.context
@@ -264,8 +244,7 @@ export class GatewayWatches implements WatchHost {
 
   private recordStall(from: Requester, watchId: number, entry: WatchEntry): void {
     const { keys, activeMs } = entry.clientWatch
-    const { createdMs, wasResumed } = entry
-    if (wasResumed && activeMs - createdMs < FAILOVER_MS) return
+    const { createdMs } = entry
     // A node also counts as cut off while it starts, which says nothing about later watches.
     if (this.cutOffMs >= createdMs && activeMs - this.cutOffMs < FAILOVER_MS) return
     this.stalled.add({

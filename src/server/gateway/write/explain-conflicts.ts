@@ -9,7 +9,6 @@
  */
 import { operationKey, timestamp, type OperationId, type Timestamp } from '../../../base/ids.ts'
 import { RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { isConditional } from '../../../shard/evaluation/operation-costs.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import { conflictRejection } from '../../../shard/evaluation/conflict-rejection.ts'
@@ -92,9 +91,8 @@ function lookUpConflict(
   const token = context.tokenOf(keyspace, key)
   const newestAt = (at: Timestamp, then: (newest: Uint8Array | undefined) => void): void => {
     context.router.read(token, { kind: 'get', keyspace, keys: [key], at }, deadlineMs, (reply) => {
-      const { view } = context.cluster
       const row = reply instanceof RingKvError ? undefined : reply.rows[0]!
-      then(row && withContext(view, keyspace, row, hasFeature(view, 'seenDeletions')).context)
+      then(row && withContext(keyspace, row, true).context)
     })
   }
   const limit = CONFLICTS_SEARCHED

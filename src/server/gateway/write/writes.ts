@@ -2,7 +2,6 @@
  * The gateway's handlers for non-transactional writes: single-key writes, batch puts and range
  * deletes.
  */
-import { hasFeature } from '../../../base/features.ts'
 import { decodeDeleteRange } from '../codec/delete-range-codec.ts'
 import { keyOfBytes, type Token } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -274,10 +273,7 @@ class WriteRequest {
     const hasValue = isPutOrDelete ? outcome === 'MERGED' : !('omitValue' in write)
     // An edit that was stored earlier is recorded with the newest version, which may be another's.
     const mayBeReplay = isPutOrDelete && write.ownDots.length > 0 && outcome === 'APPLIED'
-    const hasContext =
-      hasFeature(this.context.cluster.view, 'documents') &&
-      revealsVersion(write, outcome) &&
-      !mayBeReplay
+    const hasContext = revealsVersion(write, outcome) && !mayBeReplay
     if (!hasValue && !hasContext) {
       this.finish(withoutValue)
       return

@@ -1,5 +1,6 @@
 /** The key index of each node: its build, its maintenance, and its repair. */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import {
   DEFAULT_KEYSPACE,
   keyOfText,
@@ -11,18 +12,22 @@ import { RELEASE } from '../../../../src/base/release.ts'
 import { tokenOf } from '../../../../src/model/token.ts'
 import { decodeReport } from '../../../../src/net/peer/check-codec.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
+import { KeyIndex } from '../../../../src/server/common/indexes/key-index.ts'
 import { createKeyspace, dropKeyspace } from '../../../../src/server/services/admin/keyspaces.ts'
 import { checkShard } from '../../../../src/server/services/admin/shard-checks.ts'
 import { decodeIndexRow } from '../../../../src/shard/rows/index-rows.ts'
 import { INDEX_STALE_KEY } from '../../../../src/shard/rows/keys.ts'
 import { WriteBatch } from '../../../../src/storage/write-batch.ts'
 import { KEY_TABLE, keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
-import { releaseAt } from '../../../cluster/rig/releases.ts'
 import type { RigNode } from '../../../cluster/rig/rig-node.ts'
 import { RigOperator } from '../../../cluster/rig/rig-operator.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'
 
-const release = releaseAt(8)
+/** A cluster whose nodes maintain no key index until the stub is removed. */
+async function startedWithoutIndex(...options: Parameters<typeof OrderedData.started>) {
+  sinon.stub(KeyIndex.prototype, 'enable')
+  return OrderedData.started(...options)
+}
 
 const progressOf = ({ node }: RigNode): number => node.maintenance.index.progress
 
@@ -31,17 +36,20 @@ function indexRows(data: OrderedData, { directory }: RigNode) {
 }
 
 describe('the build of the key index', () => {
-  it('waits for the cluster version, pauses on a full disk, and reports its progress', async () => {
+  afterEach(() => sinon.restore())
+
+  it('pauses on a full disk, and reports its progress', async () => {
     const diskReserve = 2 ** 20
-    const data = await OrderedData.started({ release, settings: { diskReserve } })
+    const data = await startedWithoutIndex({ settings: { diskReserve } })
     const { cluster } = data
     await data.put(keysFrom('old:', 1500))
-    for (const id of [1, 2]) await cluster.install(id, RELEASE)
     await cluster.time.pass(10_000)
     assert.deepEqual(await indexRows(data, cluster.node(1)), [])
     const short = cluster.node(1)
     short.leaveFree(1.4 * diskReserve)
-    await cluster.install(3, RELEASE)
+    await cluster.time.pass(5_000)
+    sinon.restore()
+    for (const { node } of cluster.running) node.store.keyIndex.enable()
     await cluster.time.until(() => progressOf(cluster.node(2)) === 1, 'the index of node 2')
     await cluster.time.pass(20_000)
     assert.equal(progressOf(short), 0)
@@ -62,7 +70,7 @@ describe('the build of the key index', () => {
 
   it('misses no key after a power failure at any of its steps, while keys are created', async () => {
     for (let step = 1, isDone = false; !isDone; step++) {
-      const data = await OrderedData.started({ nodes: 1, seed: step, release })
+      const data = await startedWithoutIndex({ nodes: 1, seed: step })
       const { cluster } = data
       const node = cluster.node(1)
       await data.put(keysFrom('old:', 2100))
@@ -81,7 +89,7 @@ describe('the build of the key index', () => {
             .catch(() => undefined)
       }
       cluster.crash(1)
-      node.release = RELEASE
+      sinon.restore()
       void node.start()
       await cluster.time.until(() => steps >= step || (node.isUp && progressOf(node) === 1), 'it')
       isDone = steps < step

@@ -778,13 +778,13 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'ok')
     })
 
-    it('treat DEADLINE from a relay as an unknown outcome, as an older relay may still send', async () => {
+    it('treat DEADLINE from a relay that has sent the command as an unknown outcome', async () => {
       placeOn(1, 2)
       router.leaderFound(SHARD, nodeId(1), 1)
       unreached.add(nodeId(1))
       const sent = send({}, 100)
       assert.equal(last().request.relay, true)
-      reject('DEADLINE')
+      reject('DEADLINE', { maybeLogged: true })
       await time.pass(200)
       assert.equal(sent.code, 'OUTCOME_UNKNOWN')
     })

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../../../src/base/features.ts'
 import { encodeMessage, wire } from '../../../../src/net/wire/protobuf.ts'
 import { DocumentQueue } from '../../../../src/server/gateway/codec/document-queue.ts'
 import { decodeTransact } from '../../../../src/server/gateway/codec/transaction-codec.ts'
@@ -8,8 +7,7 @@ import { TEST_CONTEXT } from '../../../net/support.ts'
 
 const key = Buffer.from('k')
 const limits = { ...TEST_CONTEXT.limits, valueBytes: 1 << 20, transactionBytes: 8 << 20 }
-const view = { clusterVersion: { number: FEATURES.documents.since } }
-const context = { ...TEST_CONTEXT, limits, view }
+const context = { ...TEST_CONTEXT, limits }
 /** Longer than a slice, and not canonical. */
 const json = `{"b": "${'b'.repeat(140_000)}", "a": 1}`
 const put = { key, value: { json } }

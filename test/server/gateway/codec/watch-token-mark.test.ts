@@ -24,8 +24,8 @@ function ring(count: number): ResolvedRange[] {
   }))
 }
 
-/** Reads a token by the rules of releases that know no mark. */
-function readAsEarlierRelease(token: Uint8Array): ResolvedRange[] {
+/** Reads the ranges of a token, including those of its mark. */
+function readAllRanges(token: Uint8Array): ResolvedRange[] {
   const reader = new ByteReader(token)
   assert.deepEqual([reader.u8(), reader.varint()], [2, DEFAULT_KEYSPACE])
   let end = reader.varint()
@@ -51,7 +51,7 @@ describe('the mark of a watch token', () => {
     }
   })
 
-  it('is optional: tokens of earlier releases are accepted', () => {
+  it('is optional: a token without it is accepted', () => {
     const token = encodeResumeToken(DEFAULT_KEYSPACE, ring(8))
     assert.deepEqual(decodeWatch(TEST_CONTEXT, { token }, OTHER).from, ring(8))
   })
@@ -59,7 +59,7 @@ describe('the mark of a watch token', () => {
   it('fits beside a single ring position, also at the ends of the ring', () => {
     for (const start of [0, 1, 2 ** 20, 2 ** 31, TOKEN_END - 1]) {
       const ranges = [{ start, end: start + 1, resolved: timestamp(7) }]
-      const read = readAsEarlierRelease(encodeResumeToken(DEFAULT_KEYSPACE, ranges, MARK))
+      const read = readAllRanges(encodeResumeToken(DEFAULT_KEYSPACE, ranges, MARK))
       assert.deepEqual(withoutMark(read), { ranges, cluster: OWN })
       assert.deepEqual(
         read.filter((range) => range.start <= start && range.end > start),
@@ -68,13 +68,13 @@ describe('the mark of a watch token', () => {
     }
   })
 
-  it('is readable by earlier releases, and never claims more than was sent', () => {
+  it('divides the ring, and never claims more than was sent', () => {
     const narrow = [
       { start: 0, end: 9, resolved: timestamp(2000) },
       { ...ring(1)[0]!, start: 9 },
     ]
     for (const ranges of [ring(1), ring(12), ring(256), ring(1000), narrow]) {
-      const read = readAsEarlierRelease(encodeResumeToken(DEFAULT_KEYSPACE, ranges, MARK))
+      const read = readAllRanges(encodeResumeToken(DEFAULT_KEYSPACE, ranges, MARK))
       assert.deepEqual([read[0]!.start, read.at(-1)!.end], [0, TOKEN_END])
       assert.equal(withoutMark(read).cluster, OWN)
       for (const { start, end, resolved } of read) {
@@ -84,7 +84,7 @@ describe('the mark of a watch token', () => {
     }
   })
 
-  it('is ignored when an earlier release has cut it at a shard boundary', () => {
+  it('is ignored when it was cut at a shard boundary', () => {
     const [first, second, ...rest] = withMark(ring(2), MARK)
     const cut = second!.start + 5
     const halves = [

@@ -4,7 +4,6 @@ import type { Client } from '../../../../src/client/api/client.ts'
 import type { Operation } from '../../../../src/client/api/writes/operations.ts'
 import { isOutcomeUnknown } from '../../../../src/client/wire/errors.ts'
 import { encodeMessage, wire } from '../../../../src/net/wire/protobuf.ts'
-import { releaseAt } from '../../../cluster/rig/releases.ts'
 import type { RigClient } from '../../../cluster/rig/rig-client.ts'
 import { keysOfShards, RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../../../cluster/rig/rig-sdk.ts'
@@ -19,8 +18,8 @@ let kv: Client
 const run = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
 const codeOf = async (call: Promise<unknown>): Promise<string> => (await sdk.errorOf(call)).code
 
-async function start(release = releaseAt(7)): Promise<void> {
-  cluster = await RigCluster.started({ nodes: 3, seed: 39, release })
+async function start(): Promise<void> {
+  cluster = await RigCluster.started({ nodes: 3, seed: 39 })
   sdk = new RigSdk(cluster)
   kv = await sdk.connect('ada')
 }
@@ -288,27 +287,5 @@ describe('a pop that is sent again', () => {
     assert.equal(error.code, 'OUTCOME_EXPIRED')
     assert.match(error.message, /the pop was applied/)
     assert.deepEqual(await run(kv.getList('jobs')), ['b'])
-  })
-})
-
-describe('list operations below cluster version 7', () => {
-  it('fail with UNIMPLEMENTED, while omitValue is only a hint', async () => {
-    await start(releaseAt(6))
-    const { value } = await run(kv.listAppend('jobs', ['a'], { omitValue: true }))
-    assert.deepEqual(value, ['a'])
-    for (const call of [
-      () => kv.listPop('jobs'),
-      () => kv.listLength('jobs'),
-      () => kv.listWait('jobs'),
-      () => kv.transact((tx) => tx.listPop('jobs')),
-      () => kv.transactOnce({ then: [{ op: 'pop', key: 'jobs' }] }),
-      () => kv.transactOnce({ then: [{ op: 'range', key: 'jobs' }] }),
-    ]) {
-      const { code, message } = await sdk.errorOf(call())
-      assert.equal(code, 'UNIMPLEMENTED')
-      assert.match(message, /requires cluster version 7/)
-    }
-    assert.deepEqual(await run(kv.getList('jobs')), ['a'])
-    cluster.assertHealthy()
   })
 })

@@ -9,7 +9,6 @@ import { KeyIndex } from '../../../../src/server/common/indexes/key-index.ts'
 import { createKeyspace } from '../../../../src/server/services/admin/keyspaces.ts'
 import { keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
 import { RigGrpc } from '../../../cluster/rig/rig-grpc.ts'
-import { releaseAt } from '../../../cluster/rig/releases.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'
 
 describe('a scan in key order', () => {
@@ -266,34 +265,22 @@ describe('a scan in key order, in a cluster of its own,', () => {
     assert(rows.length < keys.length && cursor !== undefined)
     assert.deepEqual(await data.scan({ order: 'key' }), keys)
   })
-
-  it('is refused below cluster version 9, except within one partition', async () => {
-    const data = await OrderedData.started({ nodes: 1, release: releaseAt(8) })
-    await data.put(['{a}1', '{a}2'])
-    for (const options of [{ order: 'key' }, { reverse: true }, { after: 'a' }] as const) {
-      const error = await data.sdk.errorOf(data.kv.scan(options).next())
-      assert.equal(error.code, 'UNIMPLEMENTED')
-    }
-    assert.deepEqual(await data.scan({ partitionOf: '{a}', order: 'key' }), ['{a}1', '{a}2'])
-  })
 })
 
 describe('a scan in key order without the key index', () => {
   beforeEach(() => sinon.stub(KeyIndex.prototype, 'serves').returns(false))
   afterEach(() => sinon.restore())
 
-  for (const version of [12, 13]) {
-    it(`equals a sorted model among deleted and unflushed keys, in version ${version}`, async () => {
-      const data = await OrderedData.started({ nodes: 1, release: releaseAt(version) })
-      await data.put([...keysFrom('job:', 2500), 'job', 'job;'])
-      await data.delete(keysFrom('job:', 2490, 5))
-      await data.cluster.time.pass(5_000)
-      await data.put(['job:00001', 'job:01200', 'job:new'])
-      await data.delete(['job:00002', 'job:02499'])
-      for (const limit of [3, 10, 10_000]) await data.assertScans('job:', limit)
-      assert.equal(await data.run(data.kv.count({ prefix: 'job' })), data.live.size)
-    })
-  }
+  it('equals a sorted model among deleted and unflushed keys', async () => {
+    const data = await OrderedData.started({ nodes: 1 })
+    await data.put([...keysFrom('job:', 2500), 'job', 'job;'])
+    await data.delete(keysFrom('job:', 2490, 5))
+    await data.cluster.time.pass(5_000)
+    await data.put(['job:00001', 'job:01200', 'job:new'])
+    await data.delete(['job:00002', 'job:02499'])
+    for (const limit of [3, 10, 10_000]) await data.assertScans('job:', limit)
+    assert.equal(await data.run(data.kv.count({ prefix: 'job' })), data.live.size)
+  })
 
   it('passes each key once, and keeps its snapshot', async () => {
     const data = await OrderedData.started({ nodes: 1, settings: { initialShards: 1 } })

@@ -3,13 +3,12 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { RingKvError } from '../../../../src/base/errors.ts'
 import { timestamp } from '../../../../src/base/ids.ts'
-import type { JsonObject, QueryOptions } from '../../../../src/client/index.ts'
+import type { JsonObject } from '../../../../src/client/index.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { createKeyspace } from '../../../../src/server/services/admin/keyspaces.ts'
 import type { OrderedRead, ReadReply } from '../../../../src/shard/messages/request.ts'
 import { keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
 import { modelQuery, type ModelQuery } from '../../../cluster/rig/query-model.ts'
-import { releaseAt } from '../../../cluster/rig/releases.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'
 
 const INDEXES = { mine: ['/owner', '/rank'], byLabel: ['/labels/*', '/rank'], byRank: ['/rank'] }
@@ -373,13 +372,5 @@ describe('a query, in a cluster of its own,', () => {
       [...first.rows, ...rest.rows].map(({ key }) => key),
       keys.toReversed(),
     )
-  })
-
-  it('is refused below cluster version 10, unlike the count of a prefix', async () => {
-    const data = await OrderedData.started({ nodes: 1, release: releaseAt(9) })
-    await data.put(['a', 'b'])
-    assert.equal((await data.sdk.errorOf(data.kv.query('issues', 'mine'))).code, 'UNIMPLEMENTED')
-    assert.equal((await data.sdk.errorOf(data.kv.count('issues', 'mine'))).code, 'UNIMPLEMENTED')
-    assert.equal(await data.run(data.kv.count()), 2)
   })
 })

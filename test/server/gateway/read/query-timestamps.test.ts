@@ -3,9 +3,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import type { Client } from '../../../../src/client/api/client.ts'
 import { QueryTimestamps } from '../../../../src/server/gateway/read/query-timestamps.ts'
-import { KeyspaceUsage } from '../../../../src/shard/state/usage.ts'
 import { keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
-import { releaseAt } from '../../../cluster/rig/releases.ts'
 import type { RigOptions } from '../../../cluster/rig/rig-cluster.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'
 
@@ -66,18 +64,6 @@ describe('repeated queries', () => {
     for (const { node } of data.cluster.running)
       sinon.stub(node.requests.router.options.local, 'machineOf')
   }
-
-  it('leave out a document whose expiry a leader of release 0.11.0 misses', async () => {
-    await start()
-    sinon.stub(KeyspaceUsage.prototype, 'lastExpiryBy').returns(0)
-    await data.run(writer.put('doc:brief', { n: 2 }, { ttlMs: 700 }))
-    for (let round = 0; round < 3; round++) {
-      await data.cluster.time.pass(150)
-      assert.deepEqual((await query()).keys, [...KEYS, 'doc:brief'])
-    }
-    await data.cluster.time.pass(300)
-    assert.deepEqual((await query()).keys, KEYS)
-  })
 
   for (const reads of ['lease', 'read-index']) {
     it(`stay within 2 s of the present, and log once in that time, with ${reads}`, async () => {
@@ -200,11 +186,5 @@ describe('repeated queries', () => {
     await data.retain(16_000)
     await data.cluster.time.pass(1_200)
     assert((await query()).readAt >= timestamp + 1_200_000)
-  })
-
-  it('read at the current time while a node may run release 0.10.0', async () => {
-    await start({ release: releaseAt(10) })
-    await data.cluster.time.pass(1_000)
-    assert.equal(await entriesOf(query), data.cluster.shards.length)
   })
 })

@@ -14,6 +14,7 @@ import {
   TOKEN_END,
   type Key,
 } from '../../../../src/base/ids.ts'
+import { RELEASE } from '../../../../src/base/release.ts'
 import { SeededRandom } from '../../../../src/base/random.ts'
 import { tokenOf } from '../../../../src/model/token.ts'
 import { decodeScan } from '../../../../src/server/gateway/codec/read-codec.ts'
@@ -40,7 +41,6 @@ class ScannedRing {
   readonly asked: RoutedRequest[] = []
   mostAtOnce = 0
   bytesPerValue = 10
-  clusterVersion = 2
   nowMs = 0
   private readonly rows: readonly Place[]
   private cuts: number[]
@@ -171,7 +171,7 @@ class ScannedRing {
       lostShards: undefined,
       access: undefined,
       settings: undefined,
-      clusterVersion: { number: this.clusterVersion, software: '0.0.0', held: false },
+      clusterVersion: { number: RELEASE.supported.newest, software: '0.0.0', held: false },
     })
   }
 }
@@ -256,23 +256,6 @@ describe('a scan over many shards', () => {
       runs(200),
     )
     assert(divided > 100, `only ${divided} pages returned segments`)
-  })
-
-  it('is not divided into segments while the cluster version does not support them', () => {
-    const ring = new ScannedRing(
-      Array.from({ length: 100 }, (_, i) => `key-${i}`),
-      1,
-    )
-    const partsOf = (version: number): number => {
-      ring.clusterVersion = version
-      ring.split(TOKEN_END - version)
-      let response: Response | undefined
-      ring.begin(10, undefined, (result) => (response = result))
-      ring.respond(ring.asked.shift()!)
-      ring.asked.length = 0
-      return response!.scan!.parts!.length
-    }
-    assert.deepEqual([partsOf(1), partsOf(2)], [0, 12])
   })
 
   it('of one partition omits another partition with the same token', () => {

@@ -7,7 +7,6 @@ import { tokenOf } from '../../../../src/model/token.ts'
 import type { Client } from '../../../../src/client/api/client.ts'
 import type { ScanOptions, Transaction, TransactionScan } from '../../../../src/client/index.ts'
 import { ScanCoordinator } from '../../../../src/server/gateway/read/scan-coordinator.ts'
-import { releaseAt } from '../../../cluster/rig/releases.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../../../cluster/rig/rig-sdk.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'
@@ -219,17 +218,6 @@ describe('scans in a cluster', () => {
       assert.deepEqual(last, [keyOf(partitionOf, 1001)])
       await cluster.waitFor(kv.deleteRange({ partitionOf, start: keyOf(partitionOf, 1000) }))
       assert.equal((await scanInTransaction({ partitionOf })).length, 1000)
-    })
-  })
-})
-
-describe('a reverse scan below cluster version 7', () => {
-  it('is rejected with UNIMPLEMENTED', async () => {
-    const cluster = await RigCluster.started({ nodes: 3, release: releaseAt(6) })
-    const request = { scan: { partitionOf: Buffer.from('a'), reverse: true } }
-    await assert.rejects(cluster.waitFor(cluster.client(1).ask(request)), {
-      code: 'UNIMPLEMENTED',
-      message: /requires cluster version 7/,
     })
   })
 })

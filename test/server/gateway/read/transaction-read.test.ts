@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict'
 import type { Client } from '../../../../src/client/api/client.ts'
 import type { Transaction } from '../../../../src/client/index.ts'
-import { decodeRead } from '../../../../src/shard/messages/request-codec.ts'
-import { releaseAt } from '../../../cluster/rig/releases.ts'
 import { keysOfShards, RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../../../cluster/rig/rig-sdk.ts'
 
@@ -131,17 +129,5 @@ describe('the point reads of a transaction', () => {
       results.map(({ status }) => status),
       ['fulfilled', 'rejected'],
     )
-  })
-
-  it('ask other nodes for no interval below cluster version 11', async () => {
-    const older = await RigCluster.started({ nodes: 3, seed: 72, release: releaseAt(10) })
-    const asked = new Set<unknown>()
-    older.network.tap = ({ request }) => {
-      const read = request?.read && decodeRead(request.read)
-      if (read?.kind === 'get') asked.add(read.minValidUntil)
-      return 'pass'
-    }
-    const { valid, readAt } = (await readAll(older, keys)).batchGet!
-    assert.deepEqual([[...asked], valid!.from, valid!.until], [[undefined], readAt, readAt])
   })
 })

@@ -4,10 +4,7 @@ import { requestHashOf } from '../../../../src/server/gateway/shared/request-has
 import type { Value } from '../../../../src/versions/value.ts'
 import { put } from '../../../shard/replica.ts'
 
-const VIEW = {
-  clusterVersion: { number: 13, software: '', held: false },
-  keyspace: () => undefined,
-}
+const VIEW = { keyspace: () => undefined }
 
 /** The stored hash of a blind put to the key `k`, from its documented bytes. */
 function expectedHash(tag: number, value: Buffer): number {

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../../../src/base/features.ts'
 import { keyOfText } from '../../../../src/base/ids.ts'
 import { DEFAULT_SETTINGS } from '../../../../src/placement/state/settings.ts'
 import { OneShotReservations } from '../../../../src/server/gateway/txn/one-shot-reservations.ts'
@@ -31,7 +30,7 @@ function startWithin(timeoutMs: number) {
     tokenOf: (_keyspace: number, key: string) => (key === 'a' ? 0 : 1),
     cluster: {
       limits: { transactionParticipants: 2 },
-      view: { settings: DEFAULT_SETTINGS, clusterVersion: { number: FEATURES.reservations.since } },
+      view: { settings: DEFAULT_SETTINGS },
     },
     options: { access: { isSecure: false }, monotonic: { monotonicMs: () => nowMs } },
   }

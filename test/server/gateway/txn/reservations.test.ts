@@ -10,7 +10,6 @@ import type { Transaction, TransactOptions } from '../../../../src/client/index.
 import { DEFAULT_SETTINGS } from '../../../../src/placement/state/settings.ts'
 import { changeSettings } from '../../../../src/server/services/admin/settings.ts'
 import { ClientFactory } from '../../../sim/world.ts'
-import { releaseAt } from '../../../cluster/rig/releases.ts'
 import { reservationOwners } from '../../../cluster/rig/reservations.ts'
 import { keysOfShards, RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'
@@ -65,6 +64,12 @@ class Rig {
         await (workMs === Infinity ? new Promise(() => undefined) : this.sleep(workMs))
       keys.forEach((key, i) => tx.put(key, (values[i]!.value as bigint) + 1n))
     }, options)
+  }
+
+  async disableReservations(): Promise<void> {
+    const change = { settings: [{ name: 'reservationMaxMs', value: 0 }] } as never
+    await this.run(changeSettings(this.cluster.node(1).node, change))
+    await this.cluster.time.pass(1_000)
   }
 
   /** Runs `step` several times in each of several callers. Returns the latencies. */
@@ -185,8 +190,9 @@ describe('contending transactions', () => {
 
   it('on a counter that they all only increment are as fast as without reservations', async () => {
     const totals: number[] = []
-    for (const options of [{}, { release: releaseAt(6) }]) {
-      const rig = await Rig.started(options)
+    for (const isEnabled of [true, false]) {
+      const rig = await Rig.started()
+      if (!isEnabled) await rig.disableReservations()
       const latencies = await rig.callers(12, 4, (caller) =>
         rig.kv.transact(async (tx) => {
           tx.put(`own${caller}`, ((await tx.getInt(`own${caller}`)) ?? 0n) + 1n)
@@ -313,23 +319,6 @@ describe('transactions that scan a contended range', () => {
     await rig.callers(1, 60, () => rig.kv.put(`${prefix}${keys++}`, 1n).then(() => rig.sleep(20)))
     await rig.run(report)
     assert.equal(rig.attempts, 2)
-    await rig.assertReleased()
-  })
-
-  it('reserve only keys before cluster version 13', async () => {
-    const rig = await Rig.started({ release: releaseAt(12) })
-    await rig.callers(5, 1, (caller) =>
-      rig.kv.transact(async (tx) =>
-        tx.put(`${prefix}${caller}`, (await tx.scan({ prefix })).length),
-      ),
-    )
-    const client = rig.cluster.client(1)
-    const reserve = (optional: boolean) => {
-      const keys = [{ key: Buffer.from(prefix), range: {}, optional }]
-      return rig.run(client.ask({ reserve: { id: client.header().id!, keys } }))
-    }
-    await assert.rejects(reserve(false), { code: 'UNIMPLEMENTED' })
-    assert.equal((await reserve(true)).reserve!.keys![0]!.reserved, false)
     await rig.assertReleased()
   })
 })
@@ -650,27 +639,22 @@ describe('a reservation', () => {
     assert.equal((await rig.values())[0], 31n)
   })
 
-  it('is skipped by the SDK before cluster version 7, and when disabled', async () => {
-    for (const isOld of [true, false]) {
-      const rig = await Rig.started(isOld ? { release: releaseAt(6) } : {})
-      const change = { settings: [{ name: 'reservationMaxMs', value: 0 }] } as never
-      const changed = rig.run(changeSettings(rig.cluster.node(1).node, change))
-      await (isOld ? assert.rejects(changed, { code: 'UNIMPLEMENTED' }) : changed)
-      await rig.cluster.time.pass(1_000)
-      const client = rig.cluster.client(2)
-      const reserve = { id: client.header().id!, keys: [{ key: Buffer.from('k') }] }
-      const message = isOld ? /cluster version 7/ : /disabled/
-      await assert.rejects(rig.run(client.ask({ reserve })), { code: 'UNIMPLEMENTED', message })
-      const lock = rig.keys.slice(0, 2)
-      const then = lock.map((key) => ({ op: 'increment' as const, key, by: 1 }))
-      await rig.callers(4, 1, async () => {
-        await rig.add(lock, { lock })
-        await rig.kv.transactOnce({ then }, { lock: true })
-        await rig.kv.transact((tx) => tx.getMany(lock, { forUpdate: true }))
-      })
-      assert.deepEqual(await rig.values(), [8n, 8n, 0n])
-      await rig.assertReleased()
-    }
+  it('is skipped by the SDK when disabled', async () => {
+    const rig = await Rig.started()
+    await rig.disableReservations()
+    const client = rig.cluster.client(2)
+    const reserve = { id: client.header().id!, keys: [{ key: Buffer.from('k') }] }
+    const message = /disabled/
+    await assert.rejects(rig.run(client.ask({ reserve })), { code: 'UNIMPLEMENTED', message })
+    const lock = rig.keys.slice(0, 2)
+    const then = lock.map((key) => ({ op: 'increment' as const, key, by: 1 }))
+    await rig.callers(4, 1, async () => {
+      await rig.add(lock, { lock })
+      await rig.kv.transactOnce({ then }, { lock: true })
+      await rig.kv.transact((tx) => tx.getMany(lock, { forUpdate: true }))
+    })
+    assert.deepEqual(await rig.values(), [8n, 8n, 0n])
+    await rig.assertReleased()
   })
 
   it('with bad arguments fails before the body runs, and reserves nothing', async () => {

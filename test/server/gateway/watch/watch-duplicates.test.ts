@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, type NodeId } from '../../../../src/base/ids.ts'
 import { tokenOf } from '../../../../src/model/token.ts'
-import { ShardWatches } from '../../../../src/server/store/replica/watch/shard-watches.ts'
-import type { ShardWatcher } from '../../../../src/server/store/replica/watch/shard-watcher.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { Watching } from '../../../cluster/rig/watching.ts'
 
@@ -15,30 +13,11 @@ const [FIRST, ...OTHERS] = Array.from({ length: 21 }, (_, i) => `p:${i}`).sort(
   (a, b) => tokenOfKey(a) - tokenOfKey(b),
 ) as [string, ...string[]]
 
-interface WatchesInternals {
-  sent: number
-  respond: (watcher: ShardWatcher, ...rest: unknown[]) => void
-  isSuperseded: () => boolean
-}
-
-/** Makes leaders number their responses as earlier releases do. Returns how to undo that. */
-function useReusableNumbers(): () => void {
-  const prototype = ShardWatches.prototype as unknown as WatchesInternals
-  const { respond, isSuperseded } = prototype
-  prototype.isSuperseded = () => false
-  prototype.respond = function (this: WatchesInternals, watcher, ...rest) {
-    this.sent = watcher.lastResponseNumber
-    respond.call(this, watcher, ...rest)
-  }
-  return () => void Object.assign(prototype, { respond, isSuperseded })
-}
-
 describe('a watch that catches up over several pages', () => {
   let cluster: RigCluster
   let leader: NodeId
   let gateway: NodeId
   let from: number
-  let restore = (): void => undefined
 
   const write = (key: string, value: string): Promise<number> =>
     cluster.waitFor(cluster.client(leader).put(key, value))
@@ -56,7 +35,6 @@ describe('a watch that catches up over several pages', () => {
   })
 
   afterEach(() => {
-    restore()
     cluster.assertHealthy()
   })
 
@@ -82,18 +60,15 @@ describe('a watch that catches up over several pages', () => {
     await cluster.time.pass(500)
   }
 
-  for (const release of ['this', 'an earlier']) {
-    it(`skips no write when a request reaches a leader of ${release} release twice`, async () => {
-      if (release !== 'this') restore = useReusableNumbers()
-      const watch = await watchAcrossCut()
-      await write(FIRST, '2')
-      await heal()
-      watch.goOn()
-      const last = await write(FIRST, '3')
-      await cluster.time.until(() => watch.resolved >= last, 'the last write to be resolved')
-      assert.deepEqual([...new Set(valuesOfFirst(watch))], ['1', '2', '3'])
-    })
-  }
+  it('skips no write when a request reaches a leader twice', async () => {
+    const watch = await watchAcrossCut()
+    await write(FIRST, '2')
+    await heal()
+    watch.goOn()
+    const last = await write(FIRST, '3')
+    await cluster.time.until(() => watch.resolved >= last, 'the last write to be resolved')
+    assert.deepEqual([...new Set(valuesOfFirst(watch))], ['1', '2', '3'])
+  })
 
   it('repeats no event when a copy of its first request arrives after it has caught up', async () => {
     const watch = await watchAcrossCut()
