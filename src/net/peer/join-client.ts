@@ -47,7 +47,7 @@ export async function exchangeContacts(
 
 /**
  * Rejects unless this specific node responds at the address. `Survivor` serves as the probe: it
- * names its recipient, earlier releases implement it, and for the placement group it does nothing.
+ * names its recipient, and for the placement group it does nothing.
  */
 export async function probeNode(
   node: NodeId,

@@ -21,8 +21,6 @@ export interface PeerRpc<Name extends PeerCall, Request = object, Response = obj
   readonly response: Codec<ResponseOf<Name>, Response>
   /** The time that the request asks for beyond the usual timeout, in milliseconds. */
   readonly extraMs?: (request: RequestOf<Name>) => number
-  /** Stands for the response of a release that lacks the call. */
-  readonly unimplemented?: ResponseOf<Name>
 }
 
 /** Checks the codecs against the messages of the method. */
@@ -70,7 +68,6 @@ export const PEER_RPCS: { readonly [Name in PeerCall]: PeerRpc<Name> } = {
     request: [toWire, toWire],
     response: [toWire, toWire],
     extraMs: ({ profile }) => (profile?.seconds ?? 0) * 1000,
-    unimplemented: {},
   }),
 }
 

@@ -91,13 +91,10 @@ export class PeerRpcClient {
         // A connection keeps presenting the certificate that it was opened with, so redial.
         const isRevoked = failure instanceof RejectedByPeer && failure.isRevoked
         if (isRevoked || CONNECTION_FAILURES.has((error as ServiceError).code)) this.close()
-        const { code, details } = error as ServiceError
-        if (code === status.UNIMPLEMENTED && rpc.unimplemented !== undefined)
-          return rpc.unimplemented
         if (wasNotSent(error as ServiceError))
           throw new CallNotSent(failure.message, { cause: error })
         if (failure instanceof RejectedByPeer || !isResponse(error as ServiceError)) throw failure
-        throw new CallFailed(details, { cause: error })
+        throw new CallFailed((error as ServiceError).details, { cause: error })
       })
   }
 

@@ -4,7 +4,7 @@
  * only deliver stale messages.
  */
 import type { Writable } from 'node:stream'
-import { status, type ClientReadableStream, type ServiceError } from '@grpc/grpc-js'
+import type { ClientReadableStream } from '@grpc/grpc-js'
 import { replicaId, shardId, timestamp, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import type { Connection } from '../grpc/connection.ts'
@@ -126,9 +126,6 @@ export class RaftListener {
   private bootId = ''
   /** While it is passive, the peer's frames arrive on the peer's exchange. */
   private state: 'dialing' | 'connected' | 'passive' = 'dialing'
-  /** Whether the peer runs an older release. */
-  private lacksExchange = false
-  private hasDialedExchange = false
 
   constructor(
     peer: NodeId,
@@ -146,13 +143,12 @@ export class RaftListener {
     this.redialer = new Redialer({
       scheduler: options.scheduler,
       dial: () => dial(addresses.current, options.credentials, WINDOW_BYTES),
-      open: (client) => this.open(client, policy.wantsExchange() && !this.lacksExchange),
+      open: (client) => this.open(client, policy.wantsExchange()),
       up: (call) => this.connected(call),
       data: (_call, frame) => this.received(wire.RaftFrame.decode(frame)),
       down: (reason, wasUp) => {
         if (wasUp) this.lost(reason)
-        // A node that refuses an exchange is at this address.
-        else if (!(this.hasDialedExchange && this.lacksExchange)) {
+        else {
           this.failures.failed(addresses.current, reason)
           addresses.lost()
         }
@@ -230,12 +226,8 @@ export class RaftListener {
   private open(client: Connection, isExchange: boolean): ClientReadableStream<Buffer> {
     const { clusterId, node, bootId, address } = this.options
     const hello = new wire.RaftHello({ clusterId, node, bootId, to: this.peer, address })
-    this.hasDialedExchange = isExchange
     if (!isExchange) return client.serverStream(RAFT_SERVICE.Listen, hello)
     const call = client.duplex(RAFT_SERVICE.Exchange)
-    call.on('error', ({ code }: ServiceError) => {
-      if (code === status.UNIMPLEMENTED) this.lacksExchange = true
-    })
     call.write(encodeMessage(wire.RaftFrame, { hello }))
     return call
   }
@@ -251,8 +243,6 @@ export class RaftListener {
 
   private lost(reason: string): void {
     this.state = 'dialing'
-    // The peer may return with another release.
-    this.lacksExchange = false
     this.endSender()
     this.addresses.lost()
     this.options.log({ kind: 'peer-disconnected', node: this.peer, stream: 'raft', reason })

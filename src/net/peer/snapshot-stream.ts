@@ -65,7 +65,7 @@ export async function sendSnapshot(
   }
   let checksum = 0
   for await (const chunk of source.chunks) {
-    // A keepalive is an empty piece of the next chunk, which every release accepts.
+    // A keepalive is an empty piece of the next chunk.
     if (chunk.length === 0 && !(await write(call, { checksum, more: true }))) return
     for (let start = 0; start < chunk.length; start += PIECE_BYTES) {
       const rows = chunk.subarray(start, start + PIECE_BYTES)

@@ -181,7 +181,7 @@ export interface ForwardRequest {
 }
 
 export type ForwardResponse = ForwardOutcome & {
-  /** Set for a traced or slow request, except by nodes before 0.6.0. */
+  /** Set for a traced or slow request. */
   readonly times?: ReplicaTimes
 }
 
@@ -302,9 +302,9 @@ export interface StatusReport {
   readonly alarms: readonly ReplicaAlarm[]
   /** Version of the node's copy of the map; 0 or missing = not reported. */
   readonly mapVersion?: number
-  /** Undefined = not measured yet, or the node runs an older release. */
+  /** Undefined = not measured yet. */
   readonly cpuLoad?: CpuLoad | undefined
-  /** The expected limit of a snapshot, in bytes per second; missing = none, or an older release. */
+  /** The expected limit of a snapshot, in bytes per second; missing = none. */
   readonly snapshotRate?: number | undefined
 }
 

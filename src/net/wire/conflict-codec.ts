@@ -95,10 +95,7 @@ function encodeExplanation(explanation: ConflictExplanation): wire.Conflict.$Pro
   }
 }
 
-/**
- * Moves an error's conflicts to `document_conflicts` if one has a document. SDKs before release
- * 0.9.0 decode errors in the handler of their stream, where an unknown value would end the process.
- */
+/** Moves an error's conflicts to `document_conflicts` if one has a document. */
 export function withDocumentsApart(error: wire.Error.$Properties): wire.Error.$Properties {
   const { conflicts } = error
   const hasDocument = conflicts?.some(({ base, theirs, mine }) =>

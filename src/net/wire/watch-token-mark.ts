@@ -1,10 +1,8 @@
 /**
  * The mark of a resume token: a fingerprint of the cluster id, and a nonce.
  *
- * Nodes of earlier releases reject a token with an unknown version or with extra bytes, and a watch
- * must be able to move to such a node during a rolling upgrade. The mark is therefore encoded as
- * five extra ranges, whose widths are 1, three numbers, and 1. They have the timestamp of the
- * adjacent range, so to an earlier release they are just a finer division of the ring.
+ * It is encoded as five extra ranges, whose widths are 1, three numbers, and 1. They have the
+ * timestamp of the adjacent range, so they are just a finer division of the ring.
  *
  * In a token for the whole ring they are carved out of the first range. A token for one ring
  * position has them before that position, or after it if there is no space before.

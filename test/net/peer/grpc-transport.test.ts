@@ -890,14 +890,6 @@ describe('grpc transport', () => {
       assert.equal((await ask(last, again)).kind, 'reply')
     })
 
-    it('keep two connections if one runs an older release', async () => {
-      const [one, last] = [await first(), await start(LAST, { sharesShards: false })]
-      assert.ok(last.server.unregister(RAFT_SERVICE.Exchange.path))
-      const dialedByLast = await meet(one, last)
-      await Promise.all([reaches(one, last), reaches(last, one)])
-      assert.equal(dialedByLast.size, 1)
-    })
-
     it('exchange nothing if they belong to different clusters', async () => {
       const [one, last] = [await first(), await start(LAST, { clusterId: 'cluster-b' })]
       one.transport.setPeer(last.id, last.address)

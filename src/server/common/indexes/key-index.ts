@@ -2,9 +2,10 @@
  * The state of this node's key index (shard/rows/index-rows.ts). All batches with heads pass
  * through it, so it also holds the field indexes.
  *
- * Releases before 0.9.0 do not maintain the index, so it is enabled in this order:
+ * A data directory may have heads without an index, so it is enabled in this order:
  *
- * 1. The cluster version is saved in the data directory, which keeps those releases from starting.
+ * 1. The cluster version is saved in the data directory. Software that would let the index go stale
+ *    then refuses to start.
  * 2. Every batch that creates a head adds its index row from now on. A row in the engine records
  *    that, and is read at startup before the log is replayed.
  * 3. The writes that were built before finish.

@@ -3,10 +3,8 @@
  * revocations.
  */
 import { invalid } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
 import {
   accessChangeProblem,
-  needsBackups,
   type AccessChange,
   type AccessRules,
 } from '../../../placement/state/access.ts'
@@ -36,8 +34,6 @@ export async function changeRules(
   // with invalid commands.
   const problem = accessChangeProblem(change)
   if (problem !== undefined) throw invalid(problem)
-  // The gate is here because a placement leader of the previous release would log the change.
-  if (needsBackups(change)) requireFeature(node.cluster.view, 'backups')
   const command = { kind: 'change-access', change, by } as const
   const reply = isAdmissionChange(change)
     ? await proposeWithRetry(node, command)

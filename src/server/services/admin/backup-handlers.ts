@@ -1,6 +1,5 @@
 /** The handlers of the Admin service for backup and restore. */
 import { RingKvError } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
 import { keyspaceId } from '../../../base/ids.ts'
 import { ownerOf } from '../../../model/receipts.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -32,7 +31,7 @@ const SHARD_TIME_SHARE = 0.9
 /** The handlers as plain functions, by method name. */
 export function backupMethods(node: Node) {
   const { cluster, requests } = node
-  const gated =
+  const whenReady =
     <In>(handle: Handle<In>): Handle<In> =>
     async (request, timeoutMs) => {
       await checkReady(node)
@@ -41,13 +40,13 @@ export function backupMethods(node: Node) {
   const onShards = <In extends { readonly keyspace: number }>(
     handle: (calls: ShardCalls, request: In) => Promise<object>,
   ): Handle<In> =>
-    gated(async (request, timeoutMs) => {
+    whenReady(async (request, timeoutMs) => {
       const calls = new ShardCalls(requests.router, timeoutMs * SHARD_TIME_SHARE)
       await awaitKeyspace(node, ownerOf(keyspaceId(request.keyspace)))
       return handle(calls, request)
     })
   const onNode = <In>(handle: (node: Node, request: In) => Promise<object>): Handle<In> =>
-    gated((request) => handle(node, request))
+    whenReady((request) => handle(node, request))
   return {
     ProtectBackup: onNode(protectBackup),
     ReleaseBackup: onNode(releaseBackup),
@@ -74,16 +73,11 @@ export function backupMethods(node: Node) {
   }
 }
 
-/**
- * The feature gate. It is checked here because nodes of the previous release understand neither the
- * placement commands nor the reads that these calls send to them.
- * @throws RingKvError NO_QUORUM, UNIMPLEMENTED
- */
+/** @throws RingKvError NO_QUORUM */
 async function checkReady({ cluster, membership, peers }: Node): Promise<void> {
   const { view } = cluster
   await membership.placement.waitForMap(() => view.shards.size > 0, PROPAGATION_TIMEOUT_MS)
   if (view.shards.size === 0 || !peers.time.known) {
     throw new RingKvError('NO_QUORUM', 'this node does not know the shard map or cluster time yet')
   }
-  requireFeature(view, 'backups')
 }

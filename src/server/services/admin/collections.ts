@@ -1,7 +1,6 @@
 /** The Admin RPCs that define and drop collections. collection-info.ts has those that read them. */
 import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
 import { inTime } from '../../../base/sleep.ts'
-import { hasFeature, requireFeature } from '../../../base/features.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import { decodeIndex } from '../../../net/wire/index-definitions.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -39,20 +38,14 @@ export class Collections {
     this.node = node
   }
 
-  /** @throws RingKvError INVALID_ARGUMENT, ALREADY_EXISTS, KEYSPACE_UNKNOWN, UNIMPLEMENTED */
+  /** @throws RingKvError INVALID_ARGUMENT, ALREADY_EXISTS, KEYSPACE_UNKNOWN */
   async define(
     request: wire.DefineCollectionRequest,
     timeoutMs: number,
   ): Promise<wire.DefineCollectionResponse.$Properties> {
     const { node } = this
     const name = request.keyspace || DEFAULT_KEYSPACE_NAME
-    const definition = {
-      ...decodeDefinition(request),
-      ...(hasFeature(node.cluster.view, 'supersededRules') && {
-        replaceMerge: request.replaceMerge,
-      }),
-    }
-    requireSupport(node, definition)
+    const definition = { ...decodeDefinition(request), replaceMerge: request.replaceMerge }
     const mayAlter = authorizerOf(node, request)?.administers(name) ?? true
     const known = node.cluster.view.keyspaceNamed(name)
     // Placement reports an invalid definition.
@@ -76,7 +69,7 @@ export class Collections {
 
   /**
    * @param index undefined = the whole collection
-   * @throws RingKvError NOT_FOUND, KEYSPACE_UNKNOWN, UNIMPLEMENTED
+   * @throws RingKvError NOT_FOUND, KEYSPACE_UNKNOWN
    */
   async drop(
     { keyspace, name }: Pick<wire.DropCollectionRequest, 'keyspace' | 'name'>,
@@ -84,7 +77,6 @@ export class Collections {
     timeoutMs: number,
   ): Promise<wire.DropCollectionResponse.$Properties> {
     const { node } = this
-    requireFeature(node.cluster.view, 'collections', 'a collection')
     // Not retried: a second attempt would take the success of the first for a wrong name.
     const reply = await node.membership.placement.propose({
       kind: 'drop-collection',
@@ -121,7 +113,7 @@ export class Collections {
       const keyspace = node.cluster.view.keyspaceNamed(name)
       return keyspace && visibleTo(node, request, keyspace)
     }
-    // Below cluster version 11, rules were stored in the given order.
+    // A stored definition may have its rules in the order in which they were given.
     const verbatim = { ...definition, replaceMerge: undefined }
     const isDefined = (): boolean => covers(visible(), definition) || covers(visible(), verbatim)
     await node.membership.placement.waitForMap(isDefined, PROPAGATION_TIMEOUT_MS)
@@ -152,18 +144,6 @@ export class Collections {
     }
     return (await inTime(node.environment.scheduler, waitMs, fences.get(id)!.isLogged)) ?? false
   }
-}
-
-/** @throws RingKvError UNIMPLEMENTED */
-export function requireSupport(
-  { cluster: { view } }: Node,
-  { indexes, superseded }: Definition,
-): void {
-  requireFeature(view, 'collections', 'a collection')
-  if (indexes.some(({ types }) => types !== undefined))
-    requireFeature(view, 'typedIndexes', 'a field with a type')
-  if (superseded !== undefined)
-    requireFeature(view, 'supersededRules', 'a list of superseded rules')
 }
 
 /** Whether the definition would change nothing. */

@@ -13,7 +13,7 @@ import type { Keyspace } from '../../../placement/state/keyspaces.ts'
 import type { Node } from '../../node/node.ts'
 import { changeRules, rulesOf } from './access-rules.ts'
 import { pastTimestamp, proposeFor } from './backups.ts'
-import { decodeDefinition, requireSupport } from './collections.ts'
+import { decodeDefinition } from './collections.ts'
 import { callerOf } from './guard.ts'
 import { requestedRules } from './keyspaces.ts'
 import { completeNameChange } from './name-changes.ts'
@@ -30,7 +30,6 @@ export async function beginImport(node: Node, request: wire.BeginImportRequest):
   if (request.asOf === 0) throw invalid('an import must name the moment that it restores')
   const asOf = pastTimestamp(node, request.asOf)
   const collections = request.collections.map(decodeDefinition)
-  for (const definition of collections) requireSupport(node, definition)
   const { keyspace } = await proposeFor(node, 'keyspace', {
     kind: 'begin-import',
     at: node.clock.now(),

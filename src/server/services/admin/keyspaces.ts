@@ -4,7 +4,6 @@
  * here sees it. A rename or a drop also waits for the shards (name-changes.ts).
  */
 import { invalid } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { keyspaceId, type KeyspaceId } from '../../../base/ids.ts'
 import type { PartitionRule } from '../../../model/token.ts'
 import { decodePolicy, encodePolicy } from '../../../net/wire/policy-codec.ts'
@@ -55,7 +54,7 @@ export async function showKeyspace(
     keyspace: {
       ...infoWithUsage(node, keyspace, reports),
       formerHolders: formerHolders(node.cluster.view).get(name) ?? [],
-      recordsFormerHolders: hasFeature(node.cluster.view, 'formerNames'),
+      recordsFormerHolders: true,
       writtenBytes: written?.bytes ?? 0,
       writtenSeconds: written?.seconds ?? 0,
     },

@@ -5,7 +5,6 @@
  * docs/internals/placement.md "Keyspaces".
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { token, TOKEN_END, type KeyspaceId } from '../../../base/ids.ts'
 import { inTime, sleep } from '../../../base/sleep.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
@@ -27,7 +26,7 @@ const WHOLE_RING: TokenRange = { start: 0, end: TOKEN_END }
 
 /**
  * Returns false if some shard may still accept the former name. Delivery then continues in the
- * background. Below cluster version 10 it only waits for this node's map, and returns true.
+ * background.
  * @param isInMap whether this node's map has the change
  * @param formerHolders the keyspaces that lost a name, asked once the map has the change
  */
@@ -39,7 +38,6 @@ export async function completeNameChange(
   const { view } = node.cluster
   const { placement } = node.membership
   await placement.waitForMap(isInMap, PROPAGATION_TIMEOUT_MS)
-  if (!hasFeature(view, 'nameFences')) return true
   const deliver = async (): Promise<boolean> => {
     await placement.waitForMap(isInMap, DELIVERY_MS)
     if (!isInMap()) return false

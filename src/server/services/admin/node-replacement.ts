@@ -1,7 +1,6 @@
 /** The Admin RPC that replaces a node with a successor (placement/state/successors.ts). */
 import { describeValue } from '../../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
 import { nodeId, type NodeId } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { copyBytesOf } from '../../../placement/scheduler/observations.ts'
@@ -33,7 +32,7 @@ const ONE_HOST =
  * Starts the task, or returns the one that is running. A task whose successor does not respond is
  * superseded. `plan` makes it a dry run.
  * @throws RingKvError NOT_FOUND, INVALID_ARGUMENT, CONFLICT if the successor cannot take the
- *   replicas, ALREADY_EXISTS, UNIMPLEMENTED, NO_QUORUM
+ *   replicas, ALREADY_EXISTS, NO_QUORUM
  */
 export async function replaceNode(
   node: Node,
@@ -41,7 +40,6 @@ export async function replaceNode(
 ): Promise<wire.PlannedTask.$Properties> {
   const { plan, by } = request
   const { placement } = node.membership
-  requireFeature(node.cluster.view, 'successors', 'replacing a node')
   const input = await loadPlanningInput(node)
   const tasks = (await placement.work()).tasks.map(({ task }) => task)
   const { view } = input

@@ -3,7 +3,6 @@
  * eviction.
  */
 import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { nodeId, type NodeId } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
@@ -122,8 +121,7 @@ export async function drainNode(
   }
   const at = node.clock.now()
   // Otherwise a replica could start for a node whose own request arrives a moment later.
-  const isJoint = together.length > 0 && hasFeature(input.view, 'adoptedMoves')
-  const others = isJoint ? { together: leaving.slice(1) } : {}
+  const others = together.length > 0 ? { together: leaving.slice(1) } : {}
   const task = await proposeTask(node, { kind: 'task-add', at, by, request, ...others })
   await waitForIntent(node, target, (current) => current !== 'member')
   return { ...planned, task: taskInfo(task), existed: task.createdAt !== at }

@@ -5,7 +5,6 @@
  * depends on every shard's size, so the node that showed it accepts it while only sizes differ.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { sleep } from '../../../base/sleep.ts'
 import type { Sliced } from '../../../base/sliced.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -69,10 +68,9 @@ export class Rebalancing {
     const current = isCurrent ? shown : await this.plan(input, work)
     const { moves, splits, peers, warnings } = current
     const running = work.operators.filter(({ state }) => state === 'running')
-    const underWay = movesToAdopt(running, moves, input.view.shards).filter(({ to }) => {
+    const adopted = movesToAdopt(running, moves, input.view.shards).filter(({ to }) => {
       return input.hosts.acceptsReplicas(to)
     })
-    const adopted = hasFeature(input.view, 'adoptedMoves') ? underWay : []
     // A plan stays the same when a move that it counts on finishes.
     const named = moves.length > 0 ? moves : adopted
     const plan = named.length === 0 ? '' : planId(named, splits)
@@ -81,7 +79,7 @@ export class Rebalancing {
     const cuts = splitsLeft(current, input.view.shards)
     const planned = {
       ...estimateMoves(listed, input, [...outages, ...warnings, ...runningPlanWarnings(work)]),
-      nodes: projectedData([...underWay, ...moves], input),
+      nodes: projectedData([...adopted, ...moves], input),
       ...peers,
       plan,
       splits: cuts,

@@ -1,6 +1,5 @@
 /** The Admin RPC that plans and starts a change of the replication factor. */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
 import { REPLICATION_FACTOR_MAX } from '../../../base/replication-factor.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { resizeTolerance } from '../../../placement/balance/fault-tolerance.ts'
@@ -24,7 +23,7 @@ const LISTED_MAX = 10_000
 /**
  * Starts the task, or returns the identical one that is running. A running change to another factor
  * is superseded. `plan` makes it a dry run.
- * @throws RingKvError INVALID_ARGUMENT, UNIMPLEMENTED below cluster version 5, CONFLICT if the
+ * @throws RingKvError INVALID_ARGUMENT, CONFLICT if the
  *   change could not finish, NO_QUORUM
  */
 export async function setReplicas(
@@ -35,7 +34,6 @@ export async function setReplicas(
     const message = `the replication factor must be from 1 to ${REPLICATION_FACTOR_MAX}, not ${to}`
     throw invalid(message)
   }
-  requireFeature(node.cluster.view, 'replicationFactor')
   const input = await loadPlanningInput(node)
   const from = input.replicas
   const nothing = { nothing: `the replication factor is already ${to}` }

@@ -1,6 +1,5 @@
 /** The Admin RPCs for the cluster's certificate revocation list. */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { timestamp } from '../../../base/ids.ts'
 import { describeValue } from '../../../base/describe-value.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -23,12 +22,9 @@ export async function revokeCertificates(
   // Throws in an insecure cluster.
   rulesOf(node)
   const now = node.clock.peek()
-  // Older placement members would drop `fingerprint`, and their state would differ from the
-  // others'.
-  const keepsFingerprints = hasFeature(node.cluster.view, 'fingerprints')
   const certificates = request.certificates.map(({ serial, fingerprint, name, endsAt }) => ({
     serial: checkedSerial(serial ?? ''),
-    ...(keepsFingerprints && fingerprint ? { fingerprint: fingerprint.toLowerCase() } : {}),
+    ...(fingerprint ? { fingerprint: fingerprint.toLowerCase() } : {}),
     name: name ?? '',
     until: timestamp(endsAt || now + VALIDITY_MICROS_MAX),
   }))

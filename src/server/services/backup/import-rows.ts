@@ -9,7 +9,7 @@ import { tokenOf } from '../../../model/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import type { Keyspace } from '../../../placement/state/keyspaces.ts'
-import { hasDocument, RowCursor } from '../../../versions/row-block.ts'
+import { RowCursor } from '../../../versions/row-block.ts'
 import type { ClusterState } from '../../common/cluster/cluster-state.ts'
 import { checkBlock } from './check-block.ts'
 import { checkFormat, notInMap } from './export-rows.ts'
@@ -56,7 +56,6 @@ export async function importRows(
   checkFormat(format)
   const keyspace = hiddenKeyspace(view, id)
   checkBlock(block, keyspace.hidden.asOf, isCompanion(keyspace.id))
-  if (hasDocument(block)) requireFeature(view, 'documents', 'a backup with JSON documents')
   await distribute(view, calls, keyspace, block)
 }
 

@@ -3,7 +3,6 @@
  * creates them for bootstrap, splits and moves, sends and installs their snapshots, and destroys
  * them. It also owns what they share: the cache budget and the truncation of the Raft log.
  */
-import { hasFeature } from '../../../base/features.ts'
 import { rewriteBytesOf } from '../../../config/memory.ts'
 import {
   PLACEMENT_SHARD,
@@ -283,9 +282,7 @@ export class Store extends Replicas implements ReplicaOwner {
 
   /** Alarms for local replicas that have lost their state, and followers that cannot catch up. */
   alarms(): ReplicaAlarm[] {
-    const { view } = this.options.cluster
-    const withoutRoom = hasFeature(view, 'noRoomAlarms') ? this.snapshots.alarms() : []
-    return [...this.lifecycle.alarms(), ...withoutRoom]
+    return [...this.lifecycle.alarms(), ...this.snapshots.alarms()]
   }
 
   /** Reports local changes that the map lacks, and removes the replicas that it no longer lists. */

@@ -1,5 +1,4 @@
 /** How far this node has built the indexes of collections, for status and metrics. */
-import { hasFeature } from '../../../base/features.ts'
 import { PLACEMENT_SHARD, type NodeId } from '../../../base/ids.ts'
 import type { NodeMeasures } from '../../../metrics/measures.ts'
 import type { ReplicaAlarm } from '../../../net/peer/check-codec.ts'
@@ -46,7 +45,7 @@ export function buildNotices(node: NodeId, view: ClusterView, worker: IndexWorke
   const more = others.length === 0 ? '' : ` (and ${others.length} more)`
   const text = `node ${node} is building the index ${furthest.name}: ${progress}${paused}${more}`
   const notice = { kind: 'building-index', shard: PLACEMENT_SHARD, node, text } as const
-  if (paused === '' || !hasFeature(view, 'pausedIndexAlarms')) return [notice]
+  if (paused === '') return [notice]
   const problem = `node ${node} has too little disk space to build the index ${furthest.name}${more}`
   return [notice, { ...notice, kind: 'index-paused', text: problem }]
 }
