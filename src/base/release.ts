@@ -44,9 +44,14 @@ interface VersionFeatures {
 /** The cluster versions that a build supports. The simulator also runs older and newer releases. */
 export interface Release {
   readonly supported: VersionRange
+  /** A supported version below this one is migrated (src/migrations/cluster.ts). */
+  readonly oldestServed: number
   /** One item per cluster version, starting with version 1. */
   readonly versions: readonly VersionFeatures[]
 }
+
+/** A cluster below this version serves nobody until it has raised itself to it. */
+export const OLDEST_SERVED = 14
 
 /** The current release. Never change a row that has been released. */
 export const RELEASE: Release = releaseOf([
@@ -67,9 +72,6 @@ export const RELEASE: Release = releaseOf([
   { software: '0.16.0', evaluation: 11, largeBytes: 65_536 },
 ])
 
-/** A cluster below this version serves nobody until it has raised itself to it. */
-export const OLDEST_SERVED = 14
-
 /**
  * The version of a cluster that has none recorded. The software that bootstrapped it had no way to
  * pin the version, so it counts as pinned.
@@ -82,7 +84,8 @@ export const FIRST_VERSION: ClusterVersion = {
 
 /** Creates a release with these versions that can join clusters from version `oldest` on. */
 export function releaseOf(versions: readonly VersionFeatures[], oldest = 1): Release {
-  return { supported: { oldest, newest: versions.length }, versions }
+  const newest = versions.length
+  return { supported: { oldest, newest }, oldestServed: Math.min(OLDEST_SERVED, newest), versions }
 }
 
 /** The features that every node supports in a cluster of this version. */

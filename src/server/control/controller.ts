@@ -44,7 +44,7 @@ import { StepPacing } from './step-pacing.ts'
 import type { Operator } from '../../placement/state/operator.ts'
 import { isRemovable } from '../../placement/state/protected-timestamps.ts'
 import type { PlacementReplica } from '../store/placement/placement-replica.ts'
-import { IdCutoff } from './id-cutoff.ts'
+import { IdCutoff, isMigrating, Migration } from '../../migrations/cluster.ts'
 import { VersionReconciler } from './version-reconciler.ts'
 
 const TICK_MS = 1_000
@@ -106,6 +106,7 @@ export class PlacementController {
   private isProposingQuota = false
   private readonly groupReconciler: GroupReconciler
   private readonly versions: VersionReconciler
+  private migration: Migration
   private readonly idCutoff: IdCutoff
   private readonly access: AccessReconciler
   private pacing: StepPacing
@@ -126,6 +127,7 @@ export class PlacementController {
     this.growth = new GrowthMeter(options.monotonic.monotonicMs())
     this.groupReconciler = new GroupReconciler(options.clock)
     this.versions = new VersionReconciler(options.release)
+    this.migration = new Migration(options)
     this.idCutoff = new IdCutoff(options.clock)
     this.access = new AccessReconciler(options.clock, options.secrets)
     this.pacing = new StepPacing(options.clock, options.monotonic)
@@ -209,11 +211,13 @@ export class PlacementController {
       !replica.raft.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)
     ) {
       // Under load this can last for many seconds, in which the node is not silent.
+      this.migration.reported(report)
       if (replica.serving && this.rejectionOf(report) === undefined) this.recordAlive(report)
       const leader = replica.leaderNode ?? noNode
       return { notLeader: true, leader, wantFull: false, rejection: undefined }
     }
     this.resetOnNewTerm()
+    this.migration.reported(report)
     const { node, address } = report
     const rejection = this.rejectionOf(report)
     if (rejection !== undefined) {
@@ -297,6 +301,10 @@ export class PlacementController {
     if (replica.machine.cluster === undefined) return
     const now = monotonic.monotonicMs()
     const { view } = replica.machine
+    if (isMigrating(view, this.options.release)) {
+      this.migration.tick(replica)
+      return
+    }
     this.checkQuotas(replica)
     const reports = [...this.reports.values()]
     this.versions.tick(replica, reports)
@@ -319,6 +327,7 @@ export class PlacementController {
   advanceOperators(): void {
     const replica = this.options.replica()
     if (!replica.serving || replica.machine.cluster === undefined) return
+    if (isMigrating(replica.machine.view, this.options.release)) return
     this.resetOnNewTerm()
     const running = this.runningOperators(replica)
     // Until the halves of a split have reported their size and load, the next would be unfounded.
@@ -408,6 +417,7 @@ export class PlacementController {
     this.liveness = this.newLiveness()
     this.reachability = this.newReachability()
     this.addresses = new AddressClaims()
+    this.migration = new Migration(this.options)
     this.fullyReported.clear()
     this.reports.clear()
     this.usage.clear()

@@ -7,6 +7,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
 import { bindToScope, currentScope, runInScope } from '../../flow/request-scope.ts'
+import { MIGRATING } from '../../migrations/cluster.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
 import { DocumentQueue } from './codec/document-queue.ts'
 import { decodeBounds, LENGTH_ONLY } from './codec/list-codec.ts'
@@ -286,7 +287,8 @@ export class Gateway implements SessionHandler {
   /** Whether this node has the shard map, cluster time and the access control state. */
   private get isReady(): boolean {
     const { cluster, options } = this.context
-    return cluster.view.shards.size > 0 && options.timeKnown() && options.access.isReady
+    const hasMap = cluster.view.shards.size > 0 && !cluster.isMigrating
+    return hasMap && options.timeKnown() && options.access.isReady
   }
 
   /** Holds a request that arrived during startup until the node is ready or the deadline passes. */
@@ -305,6 +307,7 @@ export class Gateway implements SessionHandler {
 
   private notReadyReason(): string {
     const { cluster, options } = this.context
+    if (cluster.isMigrating) return MIGRATING
     if (cluster.view.shards.size === 0) {
       return 'this node has no shard map yet: the cluster is still starting, or the placement group is unreachable'
     }

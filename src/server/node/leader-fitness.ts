@@ -1,12 +1,11 @@
 /**
  * Decides which nodes should lead shards, and evicts this node's leaders when it should not: while
  * its disk is full or stalled, it is much slower than its peers, its clock is skewed, an
- * administrator has asked for the eviction, it lacks an index that its peers have, or it is
- * stopping. Peers learn that from its health flags, and then do not transfer leaderships to it.
+ * administrator has asked for the eviction, it lacks an index that its peers have, it waits for
+ * a migration, or it is stopping. Peers learn that from its health flags, and then do not transfer
+ * leaderships to it.
  */
-import { hasFeature } from '../../base/features.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { HealthFlags } from '../../net/peer/transport.ts'
 import { isEvictingLeaders } from '../../placement/state/nodes.ts'
 import { gathersLeaders } from '../../placement/state/replica-sets.ts'
 import type { NodeContext } from '../common/context/node-context.ts'
@@ -73,12 +72,15 @@ export class LeaderFitness {
     const { isShort } = this.diskSpace
     if (isShort !== heartbeats.localHealth.diskFull) this.logDiskSpace(isShort)
     const resting =
-      this.lacksIndex() || isEvictingLeaders(cluster.view.node(self) ?? {}, clock.peek())
+      cluster.isMigrating ||
+      this.lacksIndex() ||
+      isEvictingLeaders(cluster.view.node(self) ?? {}, clock.peek())
+    const { cause: slow } = this.latency
     this.driver.setHealth({
       stopping: this.stopping,
       diskFull: isShort,
       resting,
-      ...this.slowFlags(),
+      ...(slow && { slow }),
     })
     if (this.isUnfit()) this.evictLeaders()
   }
@@ -112,17 +114,6 @@ export class LeaderFitness {
     // After a forward step, the next samples may show that all clocks have made it.
     const isSkewed = time.isSkewed && time.possibleLagMicros() === 0
     return isSkewed || !isHealthy(heartbeats.localHealth, tolerated)
-  }
-
-  /**
-   * Older nodes ignore `slow` and would return the leaderships, so `resting` is set for them too.
-   * That flag overrides an administrator's choice, which mere distance must not.
-   */
-  private slowFlags(): Partial<Pick<HealthFlags, 'slow' | 'resting'>> {
-    const { cause } = this.latency
-    if (cause === undefined) return {}
-    if (hasFeature(this.context.cluster.view, 'slowNodes')) return { slow: cause }
-    return cause === 'distance' ? {} : { slow: cause, resting: true }
   }
 
   private logDiskSpace(isShort: boolean): void {

@@ -5,6 +5,7 @@
  */
 import type { Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
+import { MIGRATING } from '../../migrations/cluster.ts'
 import type { MapDelta } from '../../placement/map/cluster-view.ts'
 import { replicaOn } from '../../shard/descriptor.ts'
 import { isHealthy } from '../common/peers/peer-health.ts'
@@ -21,6 +22,7 @@ export class Node extends ComposedNode {
   private timers: Timer[] = []
   private shutdown: GracefulShutdown | undefined
   private isStopped = false
+  private wasMigrating = false
   private ticksToPoll = 0
   /** The map version and the number of replicas at the last `connectToReplicaPeers`. */
   private connectedFor = ''
@@ -113,6 +115,7 @@ export class Node extends ComposedNode {
     if (this.shutdown !== undefined) return 'the node is stopping'
     if (rejection !== undefined) return `the cluster rejects this node: ${rejection}`
     if (this.cluster.view.shards.size === 0) return 'the node has not received the cluster map yet'
+    if (this.cluster.isMigrating) return MIGRATING
     if (!this.peers.time.known) return 'the node has not synchronized its clock with its peers yet'
     if (leaderlessCount > 0) return `${leaderlessCount} shards here have no leader yet`
     return undefined
@@ -199,6 +202,9 @@ export class Node extends ComposedNode {
     if (!this.membership.mapChanged()) return
     this.store.mapChanged(delta)
     this.peers.mapChanged(delta)
+    // Leaders wait for the end of a migration as they do for cluster time.
+    if (this.wasMigrating && !this.cluster.isMigrating) this.store.timeKnown()
+    this.wasMigrating = this.cluster.isMigrating
     // New replicas contact their peers, whose addresses must be known by then.
     const { self } = this
     const isAffected =

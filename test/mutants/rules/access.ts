@@ -142,7 +142,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'cutoff-final-too-early',
       rule: 'the cutoff becomes final only when every node knows the provisional one',
-      where: 'src/server/control/id-cutoff.ts',
+      where: 'src/migrations/cluster.ts',
       find: 'mapVersion >= announcedIn',
       put: 'mapVersion >= Math.min(0, announcedIn)',
       caughtBy: { tests: [IDS] },

@@ -7,6 +7,7 @@ import { hasFeature } from '../../../base/features.ts'
 import type { KeyspaceId, NodeId, ReplicaId, ShardId } from '../../../base/ids.ts'
 import { KEY_BYTES_MAX } from '../../../base/size-limits.ts'
 import { featuresAt, RELEASE, type Release } from '../../../base/release.ts'
+import { isMigrating } from '../../../migrations/cluster.ts'
 import { companionOf, ownerOf } from '../../../model/receipts.ts'
 import type { RequestContext, KeyspaceRef } from '../../../net/wire/request-context.ts'
 import { recoveryEpochOf } from '../../../placement/state/recovery-epoch.ts'
@@ -49,6 +50,11 @@ export class ClusterState implements RequestContext {
     this.release = release
     this.limits = limitsOf(this.view.settings)
     this.shardSettings = this.settingsWith(new Map())
+  }
+
+  /** Whether this node must serve nobody, because the cluster version in its map is too old. */
+  get isMigrating(): boolean {
+    return isMigrating(this.view, this.release)
   }
 
   /**
@@ -179,6 +185,7 @@ export class ClusterState implements RequestContext {
       evaluationVersion: features.evaluation,
       largeBytes: features.largeBytes,
       listsChanges: hasFeature(this.view, 'changeIndex'),
+      isMigrating: this.isMigrating,
       reservationMaxMs: this.view.settings.reservationMaxMs,
       keyspaces,
       wasDropped: (id) => this.view.isDropped(ownerOf(id)),

@@ -9,6 +9,8 @@ import { droppedMessage } from '../../../shard/evaluation/entry-context.ts'
 import { rejected, type CallRejection } from '../calls/calls.ts'
 
 export interface ShardSettings {
+  /** True = leaders do not serve (src/migrations/cluster.ts). */
+  readonly isMigrating?: boolean
   readonly limits: Limits
   /** The newest version of the command evaluation rules that every node supports. */
   readonly evaluationVersion: number

@@ -4,7 +4,6 @@
  * cluster map, and gives the other subsystems a client for placement commands. On a node that holds
  * a placement replica, it also serves the placement RPCs.
  */
-import { FEATURES, hasFeature } from '../../../base/features.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId } from '../../../base/ids.ts'
 import type { StatusReportResponse } from '../../../net/peer/transport.ts'
 import type { ReplicaAlarm } from '../../../net/peer/check-codec.ts'
@@ -97,7 +96,8 @@ export class ClusterMembership {
       currentVersion: () => (cluster.view.version === 0 ? undefined : cluster.view.clusterVersion),
       save: async (version) => {
         await context.saveVersion(version)
-        if (version.number < FEATURES.keyIndex.since) return
+        // Software that would not maintain the key index now refuses the directory.
+        if (version.number < context.release.oldestServed) return
         context.keyIndex.enable()
         dependencies.maintenance.index.tick()
       },
@@ -265,8 +265,8 @@ export class ClusterMembership {
           (shard) => this.context.raftLog.shard(shard).firstIndex(),
           cluster.view.clusterVersion.number,
         ),
-        ...(hasFeature(cluster.view, 'dialAlarms') ? dialAlarms(self, peers.dials.faults) : []),
-        ...(hasFeature(cluster.view, 'slowNodes') ? latency.alarms() : []),
+        ...dialAlarms(self, peers.dials.faults),
+        ...latency.alarms(),
         ...processAlarms(this.context, self),
       ],
     })

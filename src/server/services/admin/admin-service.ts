@@ -5,6 +5,7 @@
 import { responseMarginMs } from '../../../base/response-margin.ts'
 import type { Clock, Scheduler } from '../../../base/clock.ts'
 import { RingKvError } from '../../../base/errors.ts'
+import { MIGRATING } from '../../../migrations/cluster.ts'
 import { ADMIN_CALLS, type AdminMethod, type AdminRequest } from '../../../net/wire/admin-calls.ts'
 import { asRingKvError, encodeError, statusOfError } from '../../../net/wire/error-codec.ts'
 import { UndecodableRequest } from '../../../net/wire/request-check.ts'
@@ -171,7 +172,8 @@ function unary(
   handle: Handle<unknown>,
   changes: boolean,
 ): Handler {
-  const isBootstrapped = (): boolean => node.cluster.view.shards.size > 0
+  const { cluster } = node
+  const isStarted = (): boolean => cluster.view.shards.size > 0 && !cluster.isMigrating
   return (call, callback) => {
     let hasResponded = false
     const respondOnce = (send: () => void): void => {
@@ -200,8 +202,9 @@ function unary(
         const { request } = call
         if (request instanceof UndecodableRequest) throw request.error
         // Before bootstrap completes there is nothing to change, so early requests wait for it.
-        if (changes && !isBootstrapped())
-          await node.membership.placement.waitForMap(isBootstrapped, BOOTSTRAP_WAIT_MS)
+        if (changes && !isStarted())
+          await node.membership.placement.waitForMap(isStarted, BOOTSTRAP_WAIT_MS)
+        if (changes && cluster.isMigrating) throw new RingKvError('NO_QUORUM', MIGRATING)
         return handle(request, timeoutMs)
       })
       .then((response) => respondOnce(() => callback(null, response)), fail)

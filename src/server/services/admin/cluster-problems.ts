@@ -4,6 +4,7 @@
  * admin-service.ts counts dead nodes and leaderless shards, and clocks.ts finds clock skew.
  */
 import type { NodeId } from '../../../base/ids.ts'
+import { MIGRATING } from '../../../migrations/cluster.ts'
 import type { AlarmKind, ReplicaAlarm } from '../../../net/peer/check-codec.ts'
 import type { FetchedReports } from '../../common/cluster/fetched-reports.ts'
 
@@ -14,6 +15,7 @@ import type { FetchedReports } from '../../common/cluster/fetched-reports.ts'
 type ProblemKind =
   | 'refused'
   | 'no-map'
+  | 'migrating'
   | 'no-reports'
   | 'reports-failed'
   | 'disk-full'
@@ -39,6 +41,7 @@ export interface LocalStatus {
   /** Why the cluster rejects this node; undefined if it is accepted. */
   readonly rejection: string | undefined
   readonly knowsMap: boolean
+  readonly isMigrating?: boolean
   readonly reports: FetchedReports
   /** This node's alarm for failed dials, which may keep its own report from arriving. */
   readonly dialAlarms?: readonly ReplicaAlarm[]
@@ -55,6 +58,7 @@ export function clusterProblems({
   self,
   rejection,
   knowsMap,
+  isMigrating = false,
   reports,
   dialAlarms = [],
   up,
@@ -67,6 +71,7 @@ export function clusterProblems({
   if (rejection !== undefined)
     add('refused', self, `node ${self} is rejected by the cluster: ${rejection}`)
   else if (!knowsMap) add('no-map', self, `node ${self} has not received the shard map yet`)
+  else if (isMigrating) add('migrating', 0, MIGRATING)
   else if (reports.failure !== undefined) {
     const text = `disk, clock and memory status are unknown: ${reports.failure.message}`
     add('reports-failed', 0, text)

@@ -37,6 +37,7 @@ export async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Pr
     self: node.self,
     rejection: node.membership.registration.rejection,
     knowsMap: view.shards.size > 0,
+    isMigrating: node.cluster.isMigrating,
     reports,
     dialAlarms: dialAlarms(node.self, node.peers.dials.faults),
     up: isUp,

@@ -77,7 +77,8 @@ export class ShardLeader {
       raft.isLeader &&
       raft.term === this.term &&
       machine.appliedTerm === this.term &&
-      environment.conditions.isTimeKnown
+      environment.conditions.isTimeKnown &&
+      environment.conditions.settings.isMigrating !== true
     )
   }
 
