@@ -21,12 +21,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { VERSION } from '../src/base/version.ts'
+import { MANIFEST_FILE, OWN_MANIFEST } from '../src/deploy/plan/manifest.ts'
 import { addModules } from './package/modules.ts'
 import { addNode } from './package/node-runtime.ts'
 
 const PLATFORM = 'linux-x64'
 /** Paths that are copied unchanged from the checkout. */
-const CONTENTS = ['dist', 'deploy', 'proto', 'package.json', 'LICENSE', 'NOTICE']
+const CONTENTS = ['dist', 'deploy', 'proto', 'LICENSE', 'NOTICE']
 const PROGRAMS = ['kvd', 'kvctl', 'kvbench', 'ringkv-deploy']
 const SHELL = 'scripts/package/bin'
 
@@ -44,7 +45,7 @@ const staging = mkdtempSync(join(tmpdir(), 'ringkv-package-'))
 try {
   const root = join(staging, name)
   fill(root, !values['no-node'])
-  writeFileSync(join(root, 'MANIFEST'), manifestOf(root))
+  writeFileSync(join(root, 'MANIFEST'), checksumsOf(root))
   const archive = `${name}-${PLATFORM}.tar.gz`
   mkdirSync(values.out, { recursive: true })
   pack(join(values.out, archive))
@@ -58,6 +59,11 @@ try {
 function fill(root: string, withNode: boolean): void {
   mkdirSync(join(root, 'bin'), { recursive: true })
   for (const path of CONTENTS) cpSync(path, join(root, path), { recursive: true })
+  const manifest = {
+    ...(JSON.parse(readFileSync(MANIFEST_FILE, 'utf8')) as object),
+    ...OWN_MANIFEST,
+  }
+  writeFileSync(join(root, MANIFEST_FILE), `${JSON.stringify(manifest, undefined, 2)}\n`)
   for (const program of PROGRAMS) copyFileSync(join(SHELL, 'run'), join(root, 'bin', program))
   copyFileSync(join(SHELL, 'verify'), join(root, 'bin', 'verify'))
   addModules(root)
@@ -65,7 +71,7 @@ function fill(root: string, withNode: boolean): void {
 }
 
 /** The SHA-256 of every file, in the format of `sha256sum --check`. */
-function manifestOf(root: string): string {
+function checksumsOf(root: string): string {
   const entries = readdirSync(root, { recursive: true, encoding: 'utf8' })
   const paths = entries.filter((path) => !lstatSync(join(root, path)).isDirectory())
   const specialFile = paths.find((path) => !lstatSync(join(root, path)).isFile())

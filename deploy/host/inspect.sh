@@ -8,15 +8,14 @@ set -u
 
 file() { if [ -s "$1" ]; then base64 -w0 "$1"; else printf -- -; fi; }
 
-for manifest in /opt/ringkv/*/dist/cli/kvd.js; do
-  [ -e "$manifest" ] || continue
-  version=${manifest#/opt/ringkv/}
+for program in /opt/ringkv/*/dist/cli/kvd.js; do
+  [ -e "$program" ] || continue
+  version=${program#/opt/ringkv/}
   version=${version%%/*}
   [ ! -L "/opt/ringkv/$version" ] || continue
   echo "version $version"
-  # The name of the directory is only a label. These lines tell what it contains.
-  base=/opt/ringkv/$version/dist/base
-  echo "build $version $(grep -hsE 'VERSION = |software: ' "$base/release.js" "$base/version.js" | base64 -w0)"
+  # The name of the directory is only a label. The manifest tells what it contains.
+  echo "build $version $(file "/opt/ringkv/$version/package.json")"
 done
 # use.sh sets the link before it installs the unit. If it was interrupted there, it must run again.
 has_unit() { [ -s /etc/systemd/system/ringkv@.service ] || systemctl is-active --quiet 'ringkv@*'; }

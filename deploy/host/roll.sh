@@ -5,8 +5,9 @@
 #   PORTS      the gRPC ports of the nodes
 #   VERSION    the version to switch to; empty keeps the current one
 #   USER_NAME  the system user that runs the nodes
+#   NO_START   not empty to leave the nodes stopped
 set -u
-: "${PORTS:?}" "${VERSION=}" "${USER_NAME:?}"
+: "${PORTS:?}" "${VERSION=}" "${USER_NAME:?}" "${NO_START=}"
 trap '' HUP PIPE
 
 set --
@@ -26,6 +27,7 @@ if [ -n "$VERSION" ]; then
   export VERSION USER_NAME
   sh "/opt/ringkv/$VERSION/deploy/host/use.sh" || status=1
 fi
+[ -z "$NO_START" ] || exit "$status"
 # Re-enable nodes that an administrator had stopped, so that they also start at boot.
 systemctl enable --quiet "$@"
 # Forget earlier crashes. This fails for a unit that systemd has unloaded, which has none.

@@ -22,6 +22,7 @@ import { DeploySession } from '../../src/cli/deploy/session.ts'
 import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import { CertificateFolder } from '../../src/deploy/certificates/folder.ts'
 import { planCertificates } from '../../src/deploy/plan/certificate-plan.ts'
+import { OWN_MANIFEST } from '../../src/deploy/plan/manifest.ts'
 import type { Script } from '../../src/deploy/remote/script.ts'
 import { Ssh, UnreachableError } from '../../src/deploy/remote/ssh.ts'
 import { readTopology } from '../../src/deploy/topology/read.ts'
@@ -132,11 +133,9 @@ export class SimulatedSite {
 
   /** Creates the archive of a build whose nodes report this version. */
   async addPackage(version: string, release: Release): Promise<void> {
-    const files = Object.entries(filesOf({ version, release })).map(([name, body]) => ({
-      header: { name: `ringkv-${version}/dist/base/${name}`, size: body.length },
-      body,
-    }))
-    writeFileSync(this.packageOf(version), gzipSync(await packTar(files)))
+    const body = manifestOf({ version, release })
+    const header = { name: `ringkv-${version}/package.json`, size: body.length }
+    writeFileSync(this.packageOf(version), gzipSync(await packTar([{ header, body }])))
     this.software.set(this.packageOf(version), { version, release })
   }
 
@@ -390,7 +389,7 @@ export class SimulatedSite {
 
   private install(host: string, version: string, software: Software): void {
     this.installed.set(`${host} ${version}`, software)
-    const text = Object.values(filesOf(software)).join('\n')
+    const text = manifestOf(software)
     this.hosts.of(host).set(`version ${version}`, '').set(`build ${version}`, encoded(text))
   }
 
@@ -409,10 +408,7 @@ export function idOf(host: string): number {
   return Number(host.split('.').at(-1))
 }
 
-/** The files of `dist/base/` that define a build. */
-function filesOf({ version, release }: Software): Record<string, string> {
-  return {
-    'release.js': release.versions.map(({ software }) => `{ software: "${software}" },`).join('\n'),
-    'version.js': `export const VERSION = "${version}";`,
-  }
+/** As in real packages, only that of this release states its cluster versions. */
+function manifestOf({ version, release }: Software): string {
+  return JSON.stringify({ name: 'ringkv', ...(release === RELEASE && OWN_MANIFEST), version })
 }

@@ -1,10 +1,9 @@
 /** The check of versions, through every command that installs or starts a release. */
 import assert from 'node:assert/strict'
-import { copyFileSync, readFileSync, rmSync } from 'node:fs'
+import { copyFileSync, rmSync } from 'node:fs'
 import { EXIT_CONFLICT, EXIT_USAGE } from '../../src/base/exit.ts'
 import { RELEASE } from '../../src/base/release.ts'
 import { VERSION } from '../../src/base/version.ts'
-import { BUILD_FILES, buildIn } from '../../src/deploy/plan/versions.ts'
 import { Operator } from './operator.ts'
 import { hostOf, PREVIOUS, SimulatedSite } from './simulated-site.ts'
 
@@ -34,12 +33,6 @@ describe('the versions that ringkv-deploy installs', () => {
     (JSON.parse((await site.run('status', '-o', 'json')).stdout) as { version: string }[]).map(
       ({ version }) => version,
     )
-
-  it('are read from the files that define this release', () => {
-    const sources = BUILD_FILES.map((file) => file.replace(/^dist(.*)js$/, 'src$1ts'))
-    const text = sources.map((file) => readFileSync(file, 'utf8')).join('\n')
-    assert.deepEqual(buildIn(text), { release: VERSION, newest: RELEASE.supported.newest })
-  })
 
   it('must be what the archive contains, whatever its name', async () => {
     const newer = VERSION.replace(/\d+$/, '99')

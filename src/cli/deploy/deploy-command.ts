@@ -108,13 +108,15 @@ async function run(
 function checkStarting(session: DeploySession, plan: Plan, states: States, program: Package): void {
   const label = session.topology.cluster.version
   const reached = reachedOn(states)
+  // If no host has another release, a bootstrap or a migration was interrupted.
+  const mayMigrate = [...states.values()].every(({ current = label }) => current === label)
   const installing = plan.flat().filter(({ file }) => file !== undefined)
   if (installing.length > 0)
-    checkVersions({ label, build: program.build, file: program.file, reached })
+    checkVersions({ label, build: program.build, file: program.file, reached, mayMigrate })
   for (const { address } of session.hosts) {
     if (installing.some(({ host }) => host.address === address)) continue
     const build = states.get(address)!.builds.get(label)
-    checkVersions({ label, build, reached })
+    checkVersions({ label, build, reached, mayMigrate })
     if (isMislabeled(label, build)) session.warn(mislabeledText(label, build))
   }
 }

@@ -10,6 +10,7 @@ import { packageName } from './package-file.ts'
 import { runRollingRestart, printRestarted } from './rolling.ts'
 import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
 import { withChanges, type DeploySession, type Environment } from './session.ts'
+import { stopAndStart } from './stop-and-start.ts'
 import { membersAmong, planUpgrade, type Upgrade } from './upgrade-plan.ts'
 
 export function addResumeCommand(program: CliCommand, environment: Environment): void {
@@ -25,9 +26,13 @@ export function addResumeCommand(program: CliCommand, environment: Environment):
         return
       }
       session.notify(`resuming "${progress.command}", started at ${progress.since}`)
-      const { wait } = command.opts<{ wait: string }>()
+      const waitMs = parseDuration(command.opts<{ wait: string }>().wait)
+      if (progress.stopsAll === true) {
+        const [version, file] = [progress.version!, progress.package!]
+        return stopAndStart(session, { version, file, isConfirmed: true, waitMs })
+      }
       const { now, upgrade } = await replanned(session, progress)
-      await runRollingRestart(session, now, parseDuration(wait), upgrade)
+      await runRollingRestart(session, now, waitMs, upgrade)
       if (progress.version !== undefined) await followWithBackup(session)
       printRestarted(session, now)
     }),

@@ -14,10 +14,11 @@ import {
   type HostState,
   type States,
 } from '../../deploy/plan/host-state.ts'
+import type { Build } from '../../deploy/plan/manifest.ts'
 import { PlanError } from '../../deploy/plan/plan-error.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Plan, Step } from '../../deploy/plan/step.ts'
-import { checkVersions, type Build } from '../../deploy/plan/versions.ts'
+import { checkVersions } from '../../deploy/plan/versions.ts'
 import { clusterBy, type Cluster } from '../../deploy/rolling/cluster.ts'
 import { reasonsAgainst } from '../../deploy/rolling/decide.ts'
 import { restartStep } from '../../deploy/rolling/hosts.ts'
@@ -233,9 +234,13 @@ async function recordVersion(
     return false
   }
   adviseConfig(session, hosts, states)
-  if (topology.cluster.version === version) return true
-  replaceFile(file, withVersion(decodeText(readFileSync(file), file), version))
+  writeVersion(session, version)
   return true
+}
+
+export function writeVersion({ topology, file }: DeploySession, version: string): void {
+  if (topology.cluster.version === version) return
+  replaceFile(file, withVersion(decodeText(readFileSync(file), file), version))
 }
 
 /**

@@ -1,7 +1,8 @@
 /** Decides what an upgrade installs and which nodes it restarts. */
 import { existsSync } from 'node:fs'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
-import { reachedOn } from '../../deploy/plan/host-state.ts'
+import { reachedOn, type States } from '../../deploy/plan/host-state.ts'
+import type { Build } from '../../deploy/plan/manifest.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Plan } from '../../deploy/plan/step.ts'
 import {
@@ -9,7 +10,6 @@ import {
   isMislabeled,
   mislabeledText,
   namesRelease,
-  type Build,
 } from '../../deploy/plan/versions.ts'
 import { installPlan, nodesWithout } from '../../deploy/rolling/hosts.ts'
 import { nodesOf, type Host } from '../../deploy/topology/topology.ts'
@@ -17,7 +17,8 @@ import { reachedVersion, withAdmin } from './cluster-version.ts'
 import { packageIn } from './package-file.ts'
 import type { DeploySession } from './session.ts'
 
-export interface Upgrade {
+export interface Upgrade extends Pick<Members, 'hosts' | 'members'> {
+  readonly states: States
   readonly build: Build | undefined
   /** The installation on the hosts. */
   readonly steps: Plan
@@ -34,8 +35,9 @@ export async function planUpgrade(
   listed: readonly Host[],
   version: string,
   file: string,
+  { stopsAll = false } = {},
 ): Promise<Upgrade> {
-  const { hosts, running } = await membersAmong(session, listed)
+  const { hosts, members, running } = await membersAmong(session, listed)
   const states = await inspectHosts(session.remote, hosts, session.parallel)
   const builds = [...states.values()].map((state) => state.builds.get(version))
   const wrong = builds.find((build) => isMislabeled(version, build))
@@ -49,15 +51,18 @@ export async function planUpgrade(
   const program = usesPackage ? await packageIn(session, file, version) : undefined
   const build = program === undefined ? builds[0] : program.build
   const reached = [await reachedVersion(session), ...reachedOn(states)]
-  checkVersions({ label: version, build, file: program?.file, reached })
+  checkVersions({ label: version, build, file: program?.file, reached, mayMigrate: stopsAll })
   const left = nodesWithout({ version, build }, hosts, states, running).map((node) => node.address)
   const changing = hostsWith(hosts, (address) => left.includes(address))
-  return { build, steps: installPlan(changing, states, version, program), left }
+  const steps = installPlan(changing, states, version, program)
+  return { hosts, members, states, build, steps, left }
 }
 
 interface Members {
   /** Without the nodes that have not joined, or have left. */
   readonly hosts: readonly Host[]
+  /** The addresses of all members, listed or not. Empty if the cluster does not respond. */
+  readonly members: readonly string[]
   /** The release that each live node reports, by address. */
   readonly running: ReadonlyMap<string, string>
 }
@@ -79,6 +84,7 @@ export async function membersAmong(
   const live = members.filter(({ liveness }) => liveness === 'up')
   return {
     hosts: hostsWith(hosts, isMember),
+    members: members.map(({ address }) => address ?? ''),
     running: new Map(live.map(({ address, version }) => [address ?? '', version ?? ''])),
   }
 }

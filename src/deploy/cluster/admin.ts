@@ -14,6 +14,11 @@ interface RetryOptions {
   readonly onRetry?: (error: RingKvError) => void
 }
 
+/** Whether the error is transient, as when no node responds. */
+export function isUnavailable(error: unknown): boolean {
+  return error instanceof RingKvError && ERROR_TABLE[error.code].exit === UNAVAILABLE
+}
+
 /**
  * Retries `call` while the cluster is unavailable, as leaders change when nodes join and leave. Use
  * it only for idempotent requests. Throws other errors immediately, and unavailability after two
@@ -28,10 +33,8 @@ export async function withRetries<Result>(
     try {
       return await call()
     } catch (error) {
-      const isUnavailable =
-        error instanceof RingKvError && ERROR_TABLE[error.code].exit === UNAVAILABLE
-      if (!isUnavailable || time.monotonicMs() > giveUpAt) throw error
-      onRetry?.(error)
+      if (!isUnavailable(error) || time.monotonicMs() > giveUpAt) throw error
+      onRetry?.(error as RingKvError)
     }
     await sleep(time, RETRY_INTERVAL_MS)
   }

@@ -17,10 +17,10 @@ import {
   type NodeState,
   type States,
 } from './host-state.ts'
+import type { Build } from './manifest.ts'
 import { auditDirectoryOf, configOf, initialMembers, unitOf, type StartMode } from './node-files.ts'
 import { PlanError } from './plan-error.ts'
 import type { Plan, Step } from './step.ts'
-import type { Build } from './versions.ts'
 
 /** A release tarball and its SHA-256 in hexadecimal. */
 export interface Package {

@@ -3,14 +3,16 @@
  */
 import { parse } from 'yaml'
 import { invalid } from '../../base/errors.ts'
+import { FIRST_VERSION } from '../../base/release.ts'
 import type { Host } from '../topology/topology.ts'
 import type { Script } from '../remote/script.ts'
-import { buildIn, type Build, type ReachedVersion } from './versions.ts'
+import { buildIn, type Build } from './manifest.ts'
+import type { ReachedVersion } from './versions.ts'
 
 export interface HostState {
   /** The installed versions. */
   readonly versions: readonly string[]
-  /** What each of them contains, if its files tell. */
+  /** What each of them contains, if its manifest tells. */
   readonly builds: ReadonlyMap<string, Build>
   /** The active version, which nodes start with; undefined if there is none. */
   readonly current: string | undefined
@@ -121,7 +123,8 @@ function identityIn(text: string): Pick<NodeState, 'clusterId' | 'nodeId' | 'rea
     throw invalid('node.json in a data directory is corrupt')
   }
   if (fields?.nodeId === undefined) return none
-  return { clusterId: fields.clusterId, nodeId: fields.nodeId, reached: fields.clusterVersion }
+  const { clusterId, nodeId, clusterVersion: reached = FIRST_VERSION } = fields
+  return { clusterId, nodeId, reached }
 }
 
 /** The initial members listed in a configuration; empty if it does not bootstrap. */

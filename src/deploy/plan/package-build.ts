@@ -2,27 +2,27 @@
 import { createReadStream } from 'node:fs'
 import { pipeline } from 'node:stream'
 import { createGunzip } from 'node:zlib'
-import { BUILD_FILES, buildIn, type Build } from './versions.ts'
+import { buildIn, MANIFEST_FILE, type Build } from './manifest.ts'
 
 const BLOCK_BYTES = 512
 
 /** Undefined if the archive is damaged or no release package, which the hosts then report. */
 export async function buildOfPackage(file: string): Promise<Build | undefined> {
-  const texts: string[] = []
   try {
     const tar = pipeline(createReadStream(file), createGunzip(), () => undefined)
-    for await (const text of filesIn(tar, isBuildFile)) {
-      if (texts.push(text) === BUILD_FILES.length) break
+    for await (const text of filesIn(tar, mayBeManifest)) {
+      const build = buildIn(text)
+      if (build !== undefined) return build
     }
   } catch {
-    return undefined
+    // Not an archive, or cut short.
   }
-  return buildIn(texts.join('\n'))
+  return undefined
 }
 
 /** The archive may have a single top-level directory. */
-function isBuildFile(path: string): boolean {
-  return BUILD_FILES.includes(path.replace(/^(\.\/)?([^/]+\/)?(?=dist\/)/, ''))
+function mayBeManifest(path: string): boolean {
+  return path.replace(/^(\.\/)?([^/]+\/)?/, '') === MANIFEST_FILE
 }
 
 /**

@@ -39,7 +39,8 @@ export async function awaitServing(
   )
 }
 
-async function whatIsMissing(admin: AdminClient, nodes: number): Promise<string> {
+/** Empty if `nodes` nodes are up and every shard has a leader. */
+export async function whatIsMissing(admin: AdminClient, nodes: number): Promise<string> {
   try {
     const { nodesUp, shards, shardsWithLeader } = await admin.call('Status')
     if (nodesUp < nodes) return `${nodesUp} of ${nodes} nodes are up`

@@ -1,32 +1,17 @@
 /**
  * The check of versions that precedes every installation. The version in the topology or on the
  * command line is only a label, which names a directory on the hosts. What a package or such a
- * directory contains is read from its files.
+ * directory contains is read from its manifest.
  */
 import type { ClusterVersion } from '../../base/release.ts'
 import { VERSION } from '../../base/version.ts'
+import type { Build } from './manifest.ts'
 import { PlanError } from './plan-error.ts'
 
-/** What a package or an installation contains. */
-export interface Build {
-  /** The version that its nodes report. */
-  readonly release: string
-  /** The newest cluster version that it supports. */
-  readonly newest: number
-}
+/** The last release that serves every earlier cluster version. */
+const LAST_SERVING_ALL = '0.15.0'
 
 export type ReachedVersion = Pick<ClusterVersion, 'number' | 'software'>
-
-/** The files that define a build, in every release. deploy/host/inspect.sh reads them too. */
-export const BUILD_FILES = ['dist/base/release.js', 'dist/base/version.js']
-
-/** @param text the contents of `BUILD_FILES`; undefined if they name no release */
-export function buildIn(text: string): Build | undefined {
-  const release = /\bVERSION = ["']([^"']+)["']/.exec(text)?.[1]
-  // The first release has no table of cluster versions.
-  const newest = text.match(/\bsoftware: ["']/g)?.length ?? 1
-  return release === undefined ? undefined : { release, newest }
-}
 
 /**
  * Whether the label is a number of RingKV's own series. Any other, such as `0.14.0-mine`, may stand
@@ -50,18 +35,21 @@ export function mislabeledText(label: string, { release }: Build): string {
 
 export interface VersionChange {
   readonly label: string
-  /** Undefined if its files do not tell. */
+  /** Undefined if its manifest does not tell. */
   readonly build: Build | undefined
   /** The package that contains the build; undefined if the hosts have it. */
   readonly file?: string | undefined
   /** The cluster version, according to the cluster and to each data directory. */
   readonly reached: readonly (ReachedVersion | undefined)[]
+  /** Whether the build may migrate a cluster that it does not serve, as no old node will run. */
+  readonly mayMigrate?: boolean
   /** If nodes join: the members. Only `upgrade` may bring another release into a cluster. */
   readonly members?: readonly { readonly version: string; readonly isUp: boolean }[]
 }
 
 /** Throws `PlanError` unless nodes may start with this build. */
-export function checkVersions({ label, build, file, reached, members = [] }: VersionChange): void {
+export function checkVersions(change: VersionChange): void {
+  const { label, build, file, reached, mayMigrate = false, members = [] } = change
   if (file !== undefined && isMislabeled(label, build)) {
     throw new PlanError(
       `${file} contains RingKV ${build.release}, not ${label}; specify the right archive with ` +
@@ -79,10 +67,19 @@ export function checkVersions({ label, build, file, reached, members = [] }: Ver
     )
   }
   const [newest] = reached.flatMap((each) => each ?? []).sort((a, b) => b.number - a.number)
-  if (build !== undefined && newest !== undefined && newest.number > build.newest) {
+  if (build === undefined || newest === undefined) return
+  if (newest.number > build.newest) {
     throw new PlanError(
       `RingKV ${build.release} supports cluster versions up to ${build.newest}, but the cluster is ` +
         `at version ${newest.number}, which cannot be lowered; use ${newest.software} or newer`,
+    )
+  }
+  if (newest.number < build.oldest && !mayMigrate) {
+    throw new PlanError(
+      `the cluster is at version ${newest.number}, and RingKV ${build.release} runs beside other ` +
+        `releases only from version ${build.oldest} on; nothing was changed. Either\n` +
+        `- first upgrade to ${LAST_SERVING_ALL} with --finalize, while the cluster serves; or\n` +
+        `- run "ringkv-deploy upgrade ${label} --stop-all", which stops the whole cluster and has no rollback`,
     )
   }
 }

@@ -1,8 +1,8 @@
 /** The host-side steps of a rolling restart. */
 import type { Package } from '../plan/deploy-plan.ts'
 import { hasOtherBuild, type HostState } from '../plan/host-state.ts'
+import type { Build } from '../plan/manifest.ts'
 import type { Plan, Step } from '../plan/step.ts'
-import type { Build } from '../plan/versions.ts'
 import type { Host, Node, Topology } from '../topology/topology.ts'
 import { nodesText } from './steps.ts'
 
@@ -51,6 +51,13 @@ export function restartStep({ cluster }: Topology, host: Host, version: string |
       variables: { PORTS: ports, VERSION: version ?? '', USER_NAME: cluster.user },
     },
   }
+}
+
+/** Switches a host whose nodes are stopped to `version`, and leaves them stopped. */
+export function switchStep(topology: Topology, host: Host, version: string): Step {
+  const { script } = restartStep(topology, host, version)
+  const variables = { ...script.variables, NO_START: 'yes' }
+  return { host, title: `activate ${version}`, script: { ...script, variables } }
 }
 
 /**

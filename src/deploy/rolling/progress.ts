@@ -19,6 +19,8 @@ const progressSchema = z.object({
   version: z.string().optional(),
   /** Whether to finalize the cluster version at the end. */
   finalize: z.boolean().optional(),
+  /** Whether the upgrade stops all nodes at once. It then has no use for `left` and `step`. */
+  stopsAll: z.boolean().optional(),
   /** The package for hosts that lack the version. */
   package: z.string().optional(),
   /** Whether an upgrade is for all hosts, and so also for those that join before it ends. */
