@@ -12,9 +12,10 @@ import { nodeFindings } from './node-findings.ts'
 import { placementFindings } from './placement-findings.ts'
 import { recoveryFindings } from './recovery-findings.ts'
 import { slowFindings } from './slow-findings.ts'
+import { statusOf, unservedProblemOf } from './status-problems.ts'
 import { symptomFindings } from './symptom-findings.ts'
 import { taskFindings } from './task-findings.ts'
-import { versionFindings } from './version-findings.ts'
+import { unservedFinding, versionFindings } from './version-findings.ts'
 
 type Listings = Pick<Cluster, 'status' | 'nodes' | 'shards'>
 
@@ -32,17 +33,19 @@ export async function examine(
   known?: Listings,
   hideKeys = false,
 ): Promise<Cluster> {
-  const status = known?.status ?? (await admin.call('Status'))
+  const status = known?.status ?? (await statusOf(admin))
+  if (unservedProblemOf(status) !== undefined)
+    return { status, nodes: known?.nodes ?? (await admin.list('nodes')), shards: [] }
   const hasPlacement =
     Boolean(status.placementLeader) && !status.problems?.some(({ kind }) => kind === 'no-reports')
   const [nodes, shards, version, backups, imports, tasks, observed] = await Promise.all([
     known?.nodes ?? admin.list('nodes'),
     known?.shards ?? admin.list('shards'),
-    admin.call('ShowVersion').catch(unlessOlder),
-    admin.list('backups').catch(unlessOlder),
-    admin.call('ListImports').catch(unlessOlder),
-    hasPlacement ? admin.list('tasks').catch(ignoring('UNIMPLEMENTED', 'NO_QUORUM')) : undefined,
-    admin.call('ListSymptoms', { hideKeys }).catch(unlessOlder).catch(timedOut),
+    admin.call('ShowVersion'),
+    admin.list('backups'),
+    admin.call('ListImports'),
+    hasPlacement ? admin.list('tasks').catch(ignoring('NO_QUORUM')) : undefined,
+    admin.call('ListSymptoms', { hideKeys }).catch(timedOut),
   ])
   const cluster = { status, nodes, shards, version, backups, imports, tasks }
   if (observed !== 'timeout') return { ...cluster, observed }
@@ -61,12 +64,11 @@ function timedOut(error: unknown): 'timeout' {
   return 'timeout'
 }
 
-/** Nodes of older releases do not implement the call. */
-const unlessOlder = ignoring('UNIMPLEMENTED')
-
 /** Returns all findings, most severe first. */
 export function findingsOf(seen: Cluster): Finding[] {
   const cluster = { ...seen, nodes: currentNodes(seen) }
+  const unserved = unservedFinding(cluster)
+  if (unserved !== undefined) return [unserved]
   const rank = ({ severity }: Finding): number => SEVERITIES.indexOf(severity)
   const found = [
     ...recoveryFindings(cluster),

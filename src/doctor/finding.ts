@@ -38,14 +38,12 @@ export interface Cluster {
   readonly status: wire.StatusResponse.$Properties
   readonly nodes: readonly Node[]
   readonly shards: readonly Shard[]
-  /** Undefined if the nodes predate cluster versions. */
+  /** This and the following are undefined if the cluster is migrating or too old. */
   readonly version?: wire.VersionInfo.$Properties | undefined
-  /** This and `imports` are undefined if the nodes predate backups. */
   readonly backups?: readonly wire.BackupInfo.$Properties[] | undefined
   readonly imports?: wire.ListImportsResponse.$Properties | undefined
-  /** Undefined if placement does not respond. */
+  /** Also undefined if placement does not respond. */
   readonly tasks?: readonly wire.TaskInfo.$Properties[] | undefined
-  /** Undefined if the nodes predate diagnostics. */
   readonly observed?: wire.ListSymptomsResponse.$Properties | undefined
 }
 

@@ -1,8 +1,32 @@
 /** Derives the list of health problems from the Admin service's `Status` response. */
+import { ignoring } from '../base/errors.ts'
+import { OLDEST_SERVED } from '../base/release.ts'
+import { VERSION } from '../base/version.ts'
+import type { AdminClient } from '../client/api/admin/admin-client.ts'
 import type { wire } from '../net/wire/protobuf.ts'
 import { formatSeconds } from '../syntax/units.ts'
 
 type Status = wire.StatusResponse.$Properties
+
+/**
+ * Reads the status. A node of this release reports that its cluster is migrating, but one of an
+ * earlier release does not know that its cluster is too old, so that problem is added here.
+ */
+export async function statusOf(admin: AdminClient): Promise<wire.StatusResponse> {
+  const status = await admin.call('Status')
+  if (status.version === VERSION || status.shards === 0) return status
+  // Cluster version 1 has no such call.
+  const { version = 1 } = (await admin.call('ShowVersion').catch(ignoring('UNIMPLEMENTED'))) ?? {}
+  if (version >= OLDEST_SERVED) return status
+  const text = `the cluster is too old for RingKV ${VERSION}: it is at version ${version}, and needs ${OLDEST_SERVED}`
+  status.problems = [{ kind: 'too-old', text }, ...status.problems]
+  return status
+}
+
+/** The problem that keeps the whole cluster from serving this release's clients, if there is one. */
+export function unservedProblemOf({ problems }: Status): wire.Problem.$Properties | undefined {
+  return problems?.find(({ kind }) => kind === 'migrating' || kind === 'too-old')
+}
 
 /** Returns one phrase per problem. An empty list means that the cluster is healthy. */
 export function problemsOf(status: Status): string[] {

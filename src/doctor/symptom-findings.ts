@@ -123,15 +123,12 @@ function unexaminedNodes({ observed }: Cluster): Finding[] {
   const missing = (observed?.missing ?? []).filter(({ reason }) => reason !== 'unreachable')
   if (missing.length === 0) return []
   const nodes = missing.map(({ node }) => node ?? 0)
-  const isOlder = missing.every(({ reason }) => reason === 'unsupported')
   return [
     finding('note', 'not-examined', {
       nodes,
       problem: `${enumerated('node', nodes)} could not be examined`,
       impact: 'A slow or filling disk, a hot key or a stalled watcher there would go unnoticed.',
-      advice: isOlder
-        ? 'Finish the upgrade: older releases have no diagnostics.'
-        : 'The query took too long or failed. Try again, then check the logs.',
+      advice: 'The query took too long or failed. Try again, then check the logs.',
       next: 'kvctl node list -o wide',
     }),
   ]

@@ -108,12 +108,11 @@ describe('console: moves', () => {
     )
   })
 
-  it('names the part that each planned move concerns, and counts the shards of an older cluster', async () => {
+  it('names the part that each planned move concerns', async () => {
     const splits = [100, 200].map((token) => ({ shard: 1, token }))
     const moves = [{ shard: 1, token: 50 }, { shard: 1, token: 250 }, { shard: 2 }]
     const admin = fakeAdmin({
-      Rebalance: () => ({ planned: { splits, moves } }),
-      Status: () => ({ shards: 2 }),
+      Rebalance: () => ({ planned: { splits, moves, shardsBefore: 2 } }),
     })
     const plan = await previewRebalance({ admin, hints: new Hints('kvctl') })
     assert.deepEqual([plan.shardsBefore, plan.splitCount], [2, 2])

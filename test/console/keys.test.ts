@@ -8,7 +8,6 @@ import { readKey } from '../../src/console/server/keys/keys.ts'
 import { listKeys, type PageRequest } from '../../src/console/server/keys/listing.ts'
 import { shownValue } from '../../src/console/server/keys/values.ts'
 import { shortened } from '../../src/console/server/replies.ts'
-import { releaseAt } from '../cluster/rig/releases.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../cluster/rig/rig-sdk.ts'
 
@@ -17,8 +16,8 @@ const KEYS = ['k:\x00', 'k:1', 'k:A', 'k:a', 'k:é', Buffer.from('k:\xff', 'lati
 
 const namesOf = ({ rows }: KeyList) => rows.map(({ key }) => key)
 
-async function filled(options = {}) {
-  const cluster = await RigCluster.started({ nodes: 3, ...options })
+async function filled() {
+  const cluster = await RigCluster.started({ nodes: 3 })
   const kv = await new RigSdk(cluster).connect('ada')
   await cluster.waitFor(Promise.all([...KEYS, 'j', 'l'].map((key) => kv.put(key, 'value'))))
   const list = (request: Partial<PageRequest>, signal = new AbortController().signal) => {
@@ -42,7 +41,7 @@ describe('console: key listing', () => {
       assert.deepEqual(pages.flatMap(namesOf), NAMES)
       assert.equal(pages.length, Math.ceil(NAMES.length / limit))
       for (const [at, page] of pages.entries()) {
-        assert.deepEqual([page.order, page.hasEarlier], ['key', at > 0])
+        assert.equal(page.hasEarlier, at > 0)
         if (at > 0) {
           assert.deepEqual(await rig.list({ limit, before: namesOf(page)[0]! }), pages[at - 1])
         }
@@ -68,13 +67,6 @@ describe('console: key listing', () => {
     assert.equal((await rig.list({}, AbortSignal.abort())).isTimedOut, true)
     await assert.rejects(rig.list({ after: 'a', before: 'b' }), { code: 'INVALID_ARGUMENT' })
     await assert.rejects(rig.list({ keyspace: 'missing' }), { code: 'KEYSPACE_UNKNOWN' })
-  })
-
-  it('falls back to a sorted sample in ring order below cluster version 9', async () => {
-    const { list } = await filled({ release: releaseAt(8) })
-    const [all, sample] = [await list({}), await list({ limit: 4 })]
-    assert.deepEqual([all.order, all.hasMore, namesOf(all)], ['ring', false, NAMES])
-    assert.deepEqual([sample.order, sample.hasMore, sample.rows.length], ['ring', true, 4])
   })
 })
 

@@ -124,7 +124,7 @@ describe('the plan of the backup service', () => {
     assert.deepEqual(stepsOf(plan(FIRST, await installed(FAILED), { key })), REINSTALL)
   })
 
-  it('follows new nodes and releases, except a release without the backup command', async () => {
+  it('follows new nodes and releases', async () => {
     const refresh = async (topology: Topology, changes = {}) =>
       stepsOf(planBackupRefresh(topology, (await installed(changes))[0]!))
     assert.deepEqual(await refresh(FIRST), [])
@@ -133,6 +133,5 @@ describe('the plan of the backup service', () => {
       REINSTALL[1],
     ])
     assert.deepEqual(await refresh(FIRST, { current: '1.1.0' }), [REINSTALL[1]])
-    assert.deepEqual(await refresh(FIRST, { current: '0.5.0' }), [])
   })
 })

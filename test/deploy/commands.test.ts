@@ -4,7 +4,6 @@ import { PassThrough } from 'node:stream'
 import sinon from 'sinon'
 import { EXIT_CONFLICT } from '../../src/base/exit.ts'
 import type { Forecast } from '../../src/deploy/cluster/forecast.ts'
-import { releaseAt } from '../cluster/rig/releases.ts'
 import { hostOf, SimulatedSite } from './simulated-site.ts'
 
 describe('ringkv-deploy on a running cluster', () => {
@@ -89,14 +88,6 @@ describe('ringkv-deploy on a running cluster', () => {
     assert.match((await replace('--limit', hostOf(4))).stdout, /it was not erased/)
     assert.deepEqual(await layout(), [[1, 2, 4]])
     assert.equal(site.hosts.of(hostOf(5)).size, 0)
-  })
-
-  it('changes nothing if the cluster is too old to replace a working host', async () => {
-    site.close()
-    await (site = new SimulatedSite({ release: releaseAt(12) })).start()
-    site.list([1, 2, 3, 4])
-    await assert.rejects(replace(), { exitCode: EXIT_CONFLICT, message: /set balance=0/ })
-    assert.equal(site.hosts.of(hostOf(4)).size, 0)
   })
 
   it('treats a host as failed before the cluster has noticed', async () => {

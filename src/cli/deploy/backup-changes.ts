@@ -1,6 +1,4 @@
 /** Makes the backup service follow the topology, for the commands that change a cluster. */
-import { hasCode } from '../../base/errors.ts'
-import { FEATURES } from '../../base/features.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { backupFiles } from '../../deploy/backup/files.ts'
 import * as identity from '../../deploy/backup/identity.ts'
@@ -184,7 +182,7 @@ function installation(
   return pending(session, first, async () => {
     if (first.startsOn !== undefined) {
       const mayBeLost = installed.length === 0 && options.keepCertificates !== true
-      if (!(await withAdmin(session, (admin) => prepareCluster(session, admin, mayBeLost)))) return
+      if (isSecure) await withAdmin(session, (admin) => prepareCluster(session, admin, mayBeLost))
     } else if (isSecure) await identity.issueBackupCertificate(certificates, false)
     await carryOut(session, plan(), installed)
   })
@@ -200,24 +198,15 @@ async function carryOut(
 }
 
 /**
- * Creates the identity of the service. Returns false if the cluster is too old for backups.
+ * Creates the identity of the service.
  * @param mayBeLost whether no reachable host has the service, so that a lost one may have its key
  */
 async function prepareCluster(
   session: DeploySession,
   admin: AdminClient,
   mayBeLost: boolean,
-): Promise<boolean> {
-  const { certificates, notify } = session
-  const version = await clusterVersionOf(admin)
-  if (version < FEATURES.backups.since) {
-    notify(
-      `the backup service is not installed yet, because it needs cluster version ${FEATURES.backups.since}; ` +
-        'upgrade to release 0.6.0 or newer, finalize the upgrade, and run "ringkv-deploy config"',
-    )
-    return false
-  }
-  if (!session.isSecure) return true
+): Promise<void> {
+  const { certificates } = session
   const isExposed =
     mayBeLost &&
     identity.backupCertificateIn(certificates) !== undefined &&
@@ -230,17 +219,6 @@ async function prepareCluster(
       withAdmin(session, (node) => identity.awaitBackupUser(node, session), [address]),
     ),
   )
-  return true
-}
-
-async function clusterVersionOf(admin: AdminClient): Promise<number> {
-  try {
-    return (await withRetries(() => admin.call('ShowVersion'))).version
-  } catch (error) {
-    // The first release has no cluster version.
-    if (hasCode(error, 'UNIMPLEMENTED')) return 0
-    throw error
-  }
 }
 
 async function revokePrevious(

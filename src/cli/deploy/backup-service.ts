@@ -1,6 +1,5 @@
 /** Starts, stops and observes the installed backup service. */
 import { systemClock } from '../../base/clock.ts'
-import { FEATURES } from '../../base/features.ts'
 import { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { BackupClient } from '../../client/api/admin/backup-client.ts'
 import { backupStep } from '../../deploy/backup/plan.ts'
@@ -17,7 +16,7 @@ import type { DeploySession } from './session.ts'
 const START_TIMEOUT_MS = 60_000
 const CALL_TIMEOUT_MS = 5000
 
-const NOT_INSTALLED = `is not installed; it needs cluster version ${FEATURES.backups.since} and "ringkv-deploy config"`
+const NOT_INSTALLED = 'is not installed; run "ringkv-deploy config"'
 
 /** Splits the arguments of a command. Without any, it applies to all nodes and to the service. */
 export function selectionOf(

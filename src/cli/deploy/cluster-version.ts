@@ -2,7 +2,6 @@
  * Pins the cluster version during an upgrade, so that rollback stays possible, and finalizes it.
  */
 import { systemClock } from '../../base/clock.ts'
-import { hasCode } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
 import { until } from '../../deploy/cluster/waiting.ts'
@@ -22,14 +21,9 @@ export function reachedVersion(session: DeploySession): Promise<ReachedVersion |
 
 /** Pins the cluster version, so that nodes can roll back to the previous release. */
 export async function pinVersion(session: DeploySession): Promise<void> {
-  await withAdmin(session, async (admin) => {
-    try {
-      await withRetries(() => admin.call('FinalizeVersion', { hold: true }))
-    } catch (error) {
-      // A cluster without version support cannot raise its version, so there is nothing to pin.
-      if (!hasCode(error, 'UNIMPLEMENTED')) throw error
-    }
-  })
+  await withAdmin(session, (admin) =>
+    withRetries(() => admin.call('FinalizeVersion', { hold: true })),
+  )
 }
 
 /** Call after all nodes are upgraded. Finalizes the cluster version, or prints how to do so. */

@@ -1,7 +1,6 @@
 /**
  * Decommissions nodes and revokes their host's certificates. Shared by `scale-in` and `replace`.
  */
-import { hasCode } from '../../base/errors.ts'
 import { type AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
 import type { Member } from '../../deploy/cluster/members.ts'
@@ -56,13 +55,7 @@ export async function revokeCertificates(
 ): Promise<readonly string[]> {
   const certificates = certificatesToRevoke(folder, host, found)
   if (certificates.length === 0) return []
-  try {
-    await withRetries(() => admin.call('RevokeCertificates', { certificates }))
-  } catch (error) {
-    if (!hasCode(error, 'UNIMPLEMENTED')) throw error
-    notify(`${host}: its certificates remain valid: ${error.message}`)
-    return []
-  }
+  await withRetries(() => admin.call('RevokeCertificates', { certificates }))
   const serials = certificates.map(({ serial }) => serial)
   notify(`${host}: revoked its certificates (${serials.join(', ')})`)
   return serials

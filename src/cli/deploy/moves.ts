@@ -1,5 +1,4 @@
 /** Waits for the cluster to move replicas, and reports the progress in the words of kvctl. */
-import { ignoring } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
 import { balancingOf, type Balancing } from '../../deploy/cluster/balancing.ts'
@@ -47,9 +46,9 @@ export async function replicationText(admin: AdminClient): Promise<string> {
     : ''
 }
 
-/** Empty if the cluster's release does not report the progress of copies. */
+/** Empty if no copy is running. */
 async function copiedText(admin: AdminClient): Promise<string> {
-  const operators = (await admin.list('operators').catch(ignoring('UNIMPLEMENTED'))) ?? []
+  const operators = await admin.list('operators')
   const sum = (field: 'bytes' | 'bytesCopied'): number =>
     operators.reduce((total, operator) => total + (operator[field] ?? 0), 0)
   return sum('bytes') === 0

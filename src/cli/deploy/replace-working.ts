@@ -1,12 +1,10 @@
 /** Replaces a working host: each of its nodes gives its replicas to one node of the successor. */
-import { hasCode, ignoring } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
 import { membersOf, type Member } from '../../deploy/cluster/members.ts'
 import { certificatesOn, retireCertificate } from '../../deploy/cluster/revocation.ts'
 import { confirmUp, until } from '../../deploy/cluster/waiting.ts'
 import { type Package } from '../../deploy/plan/deploy-plan.ts'
-import { PlanError } from '../../deploy/plan/plan-error.ts'
 import { planErasure } from '../../deploy/plan/erase-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
@@ -68,7 +66,7 @@ export async function replaceWorking(
   const lost = lostSuccessors(session, members, name)
   const revokes = session.isSecure && keepCertificates !== true
   const replacement = { session, admin, name, old, joining, pairs, program, revokes, lost }
-  const planned = await requestTasks(replacement, true).catch(explainOlderCluster)
+  const planned = await requestTasks(replacement, true)
   session.showLayout()
   if (session.isDryRun) {
     await showPlan(replacement, planned)
@@ -114,14 +112,6 @@ async function requestTasks(
   return planned
 }
 
-function explainOlderCluster(error: unknown): never {
-  if (!hasCode(error, 'UNIMPLEMENTED')) throw error
-  throw new PlanError(
-    'this cluster cannot replace a working host until it is upgraded and finalized; ' +
-      'set balance=0 with kvctl, run scale-out and scale-in, and then set balance=1',
-  )
-}
-
 async function showPlan(replacement: Replacement, planned: readonly Planned[]): Promise<void> {
   const { session, admin, name, joining, pairs, program, revokes, lost } = replacement
   const host = { address: name }
@@ -161,8 +151,7 @@ async function moveReplicas(replacement: Replacement, waitMs: number): Promise<r
   // Otherwise the tasks would wait until a dead host, which the topology omits, counts as down.
   for (const { id: node } of silent.filter(({ host }) => host === name && old.length === 0)) {
     const request = { node, remove: true, lost: true, by: session.user }
-    // Release 0.13.0 marks the node as down, and then objects to the running task.
-    await withRetries(() => admin.call('DrainNode', request)).catch(ignoring('ALREADY_EXISTS'))
+    await withRetries(() => admin.call('DrainNode', request))
   }
   // A successor that has lost its disk has joined again, under a new id.
   const wiped = silent.filter(({ address }) =>

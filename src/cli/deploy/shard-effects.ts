@@ -29,8 +29,12 @@ export async function rebalancingStage(admin: AdminClient): Promise<readonly Sho
   if ((await balancingOf(admin)) === 'off') return []
   const { planned } = await withRetries(() => admin.call('Rebalance'))
   if (!planned?.plan) return []
-  // The plans of earlier releases have no shard counts.
-  const { shards } = await withRetries(() => admin.call('Status'))
-  const shardsAfter = shards + (planned.splits?.length ?? 0)
-  return [effectStep({ shardsBefore: shards, shardsAfter, bytes: planned.bytes ?? 0 })]
+  const { shardsBefore, shardsAfter, bytes } = planned
+  return [
+    effectStep({
+      shardsBefore: shardsBefore ?? 0,
+      shardsAfter: shardsAfter ?? 0,
+      bytes: bytes ?? 0,
+    }),
+  ]
 }

@@ -79,9 +79,8 @@ export class EventRecorder {
   }
 
   recordEnded(events: Lists['events']): void {
-    // Nodes before release 0.11.0 report only the end.
     for (const { kind, id, text, by, createdAt, at } of events)
-      if (kind === 'operator') this.recordOperator(id!, kindOf(text!, by!), createdAt || at!, at!)
+      if (kind === 'operator') this.recordOperator(id!, kindOf(text!, by!), createdAt!, at!)
   }
 
   /** The events that had not ended by `sinceMs`. */

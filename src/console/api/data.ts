@@ -37,8 +37,6 @@ export interface KeyRow {
 export interface KeyList {
   /** Sorted by key. */
   readonly rows: readonly KeyRow[]
-  /** `ring` = the cluster cannot scan in key order, so the rows are a sample without pages. */
-  readonly order: 'key' | 'ring'
   /** Whether keys may precede the rows. */
   readonly hasEarlier: boolean
   readonly hasMore: boolean

@@ -31,9 +31,6 @@ export interface BackupSurvey {
   readonly unreachable: ReadonlyMap<string, string>
 }
 
-/** The releases whose `kvctl` has no `backup` command. */
-const WITHOUT_BACKUP = /^0\.[0-5]\./
-
 export async function surveyBackups(
   { remote, parallel, topology }: { remote: Remote; parallel: number; topology: Topology },
   hosts: readonly Host[],
@@ -58,7 +55,7 @@ function readInstalled(text: string, host: Host): InstalledBackup | undefined {
   const field = (name: string): string => Buffer.from(lines.get(name) ?? '', 'base64').toString()
   const unit = readUnit(field('unit'))
   const [running, current] = [field('running').trim(), field('current').trim()]
-  const isOutdated = running !== '' && running !== current && !WITHOUT_BACKUP.test(current)
+  const isOutdated = running !== '' && running !== current
   const isFailing = unit.state === 'crashed' || (unit.state === 'starting' && unit.restarts > 0)
   const settings = field('settings.json')
   return {

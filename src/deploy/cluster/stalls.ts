@@ -1,6 +1,5 @@
 /** Ends a wait for moves that cannot finish because a member has died. */
 import { systemClock } from '../../base/clock.ts'
-import { ignoring } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from './admin.ts'
 import { balancingOf } from './balancing.ts'
@@ -43,8 +42,6 @@ export function watchingMembers(waiter: Waiter, admin: AdminClient): Waiter {
 
 /** Whether nothing moves although it may. */
 async function isIdle(admin: AdminClient): Promise<boolean> {
-  const operators = await withRetries(() =>
-    admin.list('operators').catch(ignoring('UNIMPLEMENTED')),
-  )
-  return operators?.length === 0 && (await balancingOf(admin)) !== 'paused'
+  const operators = await withRetries(() => admin.list('operators'))
+  return operators.length === 0 && (await balancingOf(admin)) !== 'paused'
 }

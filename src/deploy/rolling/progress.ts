@@ -35,7 +35,7 @@ const progressSchema = z.object({
   step: z.object({ nodes: z.array(begunNodeSchema), isRestarted: z.boolean() }).optional(),
 })
 
-/** Up to release 0.4.0, a step had a single node and was stored as `begun`. */
+/** A file may hold a step of a single node as `begun`. */
 const storedSchema = progressSchema.extend({
   begun: begunNodeSchema.extend({ isRestarted: z.boolean() }).optional(),
 })

@@ -6,8 +6,8 @@ import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { inParallel } from '../../../base/parallel.ts'
 import { printableJson } from '../../../base/printable.ts'
 import type { AdminClient } from '../../../client/api/admin/admin-client.ts'
-import type { wire } from '../../../net/wire/protobuf.ts'
 import { examine, findingsOf } from '../../../doctor/diagnose.ts'
+import { statusOf, unservedProblemOf } from '../../../doctor/status-problems.ts'
 import type { AddFile } from './archive.ts'
 
 const NODES_AT_ONCE = 16
@@ -58,9 +58,13 @@ export class Bundle {
   /** Resolves with the error that prevented any collection, if there is one. */
   async collect(): Promise<RingKvError | undefined> {
     const { admin } = this.options
-    const status = await this.json('status.json', async () =>
-      withoutKeys(await admin.call('Status')),
-    )
+    const status = await this.json('status.json', async () => {
+      const found = await statusOf(admin)
+      const { kind, text } = unservedProblemOf(found) ?? {}
+      // The nodes of such a cluster may not hide keys.
+      if (kind === 'too-old') throw new RingKvError('UNIMPLEMENTED', text ?? '')
+      return found
+    })
     if (status === undefined) return this.gaps[0]!.error
     const [nodes, shards] = await Promise.all([
       this.json('nodes.json', () => admin.list('nodes')),
@@ -116,8 +120,6 @@ export class Bundle {
     const history = async (admin: AdminClient) => {
       const { start, stepMs, series, missing } = await admin.call('ShowHistory', { nodes: [node] })
       const reason = missing[0]?.reason
-      if (reason === 'unsupported')
-        throw new RingKvError('UNIMPLEMENTED', `node ${node} runs a release that keeps no history`)
       if (reason) throw new RingKvError('NO_QUORUM', `node ${node} did not respond (${reason})`)
       return { start, stepMs, series }
     }
@@ -157,15 +159,6 @@ export class Bundle {
     this.files.push(name)
     return data
   }
-}
-
-/** Before release 0.6.0, the report of differing replicas quotes keys. */
-function withoutKeys(status: wire.StatusResponse): wire.StatusResponse {
-  for (const problem of status.problems) {
-    if (problem.kind === 'replicas-differ')
-      problem.text = (problem.text ?? '').replace(/ (?:at|from) key ".*/s, '')
-  }
-  return status
 }
 
 export function jsonText(data: unknown): string {

@@ -72,8 +72,7 @@ export async function previewRebalance({
   return {
     nothing: shortened(planned.nothing ?? ''),
     splitCount: planned.splits?.length ?? 0,
-    // The plans of earlier releases have no shard counts.
-    shardsBefore: planned.shardsBefore || (await admin.call('Status')).shards,
+    shardsBefore: planned.shardsBefore ?? 0,
     moveCount: moves.length,
     moves: moves.slice(0, MOVES_SHOWN).map((move) => plannedMoveOf(move, planned)),
     nodes: (planned.nodes ?? []).slice(0, NODES_SHOWN).map((each) => ({

@@ -1,5 +1,4 @@
 /** The Overview page: health, tasks and events. */
-import { hasCode } from '../../../base/errors.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClusterEvent, Move, Overview, Task, Work } from '../../api/cluster.ts'
 import { shortened } from '../replies.ts'
@@ -64,7 +63,7 @@ export async function readWork(admin: AdminReader): Promise<Work> {
   const [tasks, events, operators] = await Promise.all([
     admin.list('tasks'),
     admin.list('events'),
-    admin.list('operators').catch(noneIfOlder),
+    admin.list('operators'),
   ])
   const running = tasks.filter(({ state }) => state === 'running')
   return {
@@ -79,12 +78,6 @@ export async function readWork(admin: AdminReader): Promise<Work> {
 export function withChanges(work: Work | undefined, changes: readonly ClusterEvent[]): Work {
   const all = [...changes, ...(work?.events ?? [])].sort((a, b) => b.at - a.at)
   return { tasks: [], moves: [], moveCount: 0, ...work, events: all.slice(0, EVENTS_SHOWN) }
-}
-
-/** Nodes of older releases do not implement the call. */
-function noneIfOlder(error: unknown): never[] {
-  if (hasCode(error, 'UNIMPLEMENTED')) return []
-  throw error
 }
 
 function moveOf({ id, shard, text, step, reason, bytes, bytesCopied }: Operator): Move {

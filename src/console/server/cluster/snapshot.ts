@@ -1,4 +1,5 @@
 /** The nodes and shards at one time, in the form from which the pages are derived. */
+import { unservedProblemOf } from '../../../doctor/status-problems.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { summarizedShards } from '../../../net/wire/shard-summaries.ts'
 import type { Health, Replica, ShardState } from '../../api/cluster.ts'
@@ -59,13 +60,12 @@ export interface Snapshot {
 }
 
 export async function readMap(admin: AdminReader): Promise<ClusterMap> {
-  const [status, nodes, { shards, summaries }] = await Promise.all([
+  const [status, nodes, { summaries }] = await Promise.all([
     admin.call('Status'),
     admin.list('nodes'),
     admin.call('ListShards', { summarize: true }),
   ])
-  // An older node ignores `summarize`.
-  return { status, nodes, shards: summaries.length > 0 ? summarizedShards(summaries) : shards }
+  return { status, nodes, shards: summarizedShards(summaries) }
 }
 
 export function snapshotOf(map: ClusterMap): Snapshot {
@@ -116,6 +116,7 @@ export function healthOf(
   status: wire.StatusResponse.$Properties,
   problems: readonly string[],
 ): Health {
+  if (unservedProblemOf(status) !== undefined) return 'unavailable'
   const unknown = status.shardsLeaderUnknown ?? 0
   if ((status.shardsWithLeader ?? 0) + unknown < (status.shards ?? 0)) return 'unavailable'
   if (unknown > 0) return 'unknown'

@@ -2,16 +2,14 @@
  * The keys with a prefix, in pages. A page is addressed by a neighboring key and not by a cursor,
  * so its link does not expire and shows current data.
  */
-import { hasCode, invalid } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import type { KeyedEntry } from '../../../client/index.ts'
 import { bytesOfName } from '../../../syntax/key-names.ts'
 import type { KeyList, KeyRow } from '../../api/data.ts'
 import type { KeyReader } from '../source.ts'
-import { bytesOf, previewOf } from './values.ts'
+import { previewOf } from './values.ts'
 
-/** A sample ends early once it has fetched this many bytes of values. */
-const SAMPLE_BYTES_MAX = 32 * 1024 * 1024
 /** Without the key index, a rare prefix would scan the whole keyspace. */
 const LISTING_MS_MAX = 15_000
 
@@ -35,7 +33,7 @@ export async function listKeys(
   request: PageRequest,
   signal = AbortSignal.timeout(LISTING_MS_MAX),
 ): Promise<KeyList> {
-  const { keyspace, prefix, limit, after, before } = request
+  const { keyspace, prefix, after, before } = request
   if (after !== '' && before !== '') {
     throw invalid('specify after or before, not both')
   }
@@ -43,11 +41,8 @@ export async function listKeys(
   try {
     return await readPage(kv, range, request)
   } catch (error) {
-    if (hasCode(error, 'UNIMPLEMENTED')) {
-      return readSample(kv, range, limit)
-    }
     if (!signal.aborted) throw error
-    return { rows: [], order: 'key', hasEarlier: false, hasMore: false, isTimedOut: true }
+    return { rows: [], hasEarlier: false, hasMore: false, isTimedOut: true }
   }
 }
 
@@ -69,29 +64,10 @@ async function readPage(
   const continues = page.rows.length > limit || page.cursor !== undefined
   return {
     rows: reverse ? rows.reverse() : rows,
-    order: 'key',
     hasEarlier: reverse ? continues : after !== '',
     hasMore: reverse || continues,
     isTimedOut: false,
   }
-}
-
-/** The first keys in ring order, which is all that a cluster below version 9 offers. */
-async function readSample(kv: KeyReader, range: Range, limit: number): Promise<KeyList> {
-  const entries: KeyedEntry[] = []
-  let [bytes, hasMore] = [0, false]
-  try {
-    for await (const entry of kv.scan({ ...range, order: 'ring', limit: limit + 1 })) {
-      hasMore = entries.length === limit || bytes > SAMPLE_BYTES_MAX
-      if (hasMore) break
-      bytes += bytesOf(entry.value)
-      entries.push(entry)
-    }
-  } catch (error) {
-    if (!range.signal.aborted) throw error
-  }
-  const rows = entries.sort((a, b) => Buffer.compare(a.keyBytes, b.keyBytes)).map(rowOf)
-  return { rows, order: 'ring', hasEarlier: false, hasMore, isTimedOut: range.signal.aborted }
 }
 
 export function rowOf({ keyBytes, value, timestamp }: KeyedEntry): KeyRow {

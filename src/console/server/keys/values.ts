@@ -31,7 +31,7 @@ export function typeOf(value: AnyValue | undefined): ShownValue['type'] {
   return value === undefined ? 'deleted' : typedValue(value).type
 }
 
-export function bytesOf(value: AnyValue): number {
+function bytesOf(value: AnyValue): number {
   if (isDocument(value)) return Buffer.byteLength(stringifyExactly(value))
   if (isList(value)) return value.reduce<number>((sum, element) => sum + bytesOf(element), 0)
   return typeof value === 'bigint' ? INT_BYTES : Buffer.byteLength(value)

@@ -8,8 +8,7 @@ import { linkTo } from '../lib/location.ts'
 import { Card, Empty, KeyName, Loaded, Pager, Table } from '../parts/basics.tsx'
 import { Preview } from '../parts/value.tsx'
 
-/** Rows of a page, and of the largest sample in ring order. */
-const LIMITS = { page: 100, sample: 1000 }
+const PAGE_ROWS = 100
 
 /** The key that the page follows or precedes. The first page has neither. */
 interface Position {
@@ -40,14 +39,13 @@ export function Keys(props: ListProps): VNode {
   const { keyspace, prefix, position, selected, opened, readable = [''] } = props
   const subject = `${keyspace} ${prefix}`
   const [typed, setTyped] = useState(prefix)
-  const [limit, setLimit] = useState(LIMITS.page)
   const [corrections, setCorrections] = useState(0)
   const isDenied = readable.length === 0
   const isFirst = !position.after && !position.before
   const revision = `${props.revision} ${corrections}`
   const reply = useApi(
     'keys',
-    { keyspace, prefix, limit, ...position },
+    { keyspace, prefix, limit: PAGE_ROWS, ...position },
     { revision, subject, isPaused: isDenied, isOnce: prefix !== '' },
   )
   useLayoutEffect(() => setTyped(prefix), [subject])
@@ -107,11 +105,7 @@ export function Keys(props: ListProps): VNode {
                 a complete list.
               </p>
             )}
-            {list.order === 'ring' ? (
-              <SampleNote {...list} limit={limit} onLimit={setLimit} />
-            ) : (
-              (!isFirst || list.hasMore) && <Pages list={list} {...props} />
-            )}
+            {(!isFirst || list.hasMore) && <Pages list={list} {...props} />}
           </>
         )}
       </Loaded>
@@ -162,25 +156,6 @@ function Pages({ keyspace, prefix, list }: KeysProps & { readonly list: KeyList 
     Next: hasMore && !isEmpty ? link({ after: rows.at(-1)?.key }) : null,
   }
   return <Pager label="Pages of keys" links={links} />
-}
-
-function SampleNote(props: {
-  readonly hasMore: boolean
-  readonly limit: number
-  readonly onLimit: (limit: number) => void
-}): VNode {
-  const { hasMore, limit, onLimit } = props
-  return (
-    <p class="note">
-      The keys were read in ring order, because key order and paging need cluster version 9.{' '}
-      {hasMore && 'There are more keys, so these are a sample; a longer prefix narrows it. '}
-      {hasMore && limit < LIMITS.sample && (
-        <button type="button" class="plain link" onClick={() => onLimit(LIMITS.sample)}>
-          Show up to {count(LIMITS.sample)}
-        </button>
-      )}
-    </p>
-  )
 }
 
 function NoKeys({ keyspace, prefix, example }: KeysProps): VNode {
