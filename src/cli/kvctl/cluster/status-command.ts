@@ -8,7 +8,7 @@ import { EXIT_UNHEALTHY } from '../../../base/exit.ts'
 import { byId, NODES, type Node } from '../layouts/node.ts'
 import { operatorData, operatorTexts, type Operator } from '../layouts/operator.ts'
 import type { Output } from '../output/output.ts'
-import { problemsOf } from '../../../doctor/status-problems.ts'
+import { problemsOf, statusOf, unservedProblemOf } from '../../../doctor/status-problems.ts'
 import { addView } from '../output/view.ts'
 import { healthOf } from '../../../console/server/cluster/snapshot.ts'
 
@@ -28,8 +28,9 @@ export function addStatusCommand(program: KvctlCommand): void {
   const status = program
     .command('status')
     .description('show the health of the cluster and its nodes').epilog(`
-Exits with code ${EXIT_UNHEALTHY} unless the cluster is healthy. It is "unavailable" if a shard has no leader, and
-"unknown" if the responding node cannot tell. It is "degraded" if a node is down, rejected by the
+Exits with code ${EXIT_UNHEALTHY} unless the cluster is healthy. It is "unavailable" if a shard has no leader, or
+the cluster is migrating or too old, and "unknown" if the responding node cannot tell.
+It is "degraded" if a node is down, rejected by the
 cluster, slow, low on disk space or memory, waits for a snapshot or has a wrong clock; or if a shard
 is under-replicated, or has too many replicas in one host, rack or zone. Run "kvctl doctor" for
 remedies.
@@ -39,7 +40,7 @@ Examples:
   kvctl status --watch
   kvctl status -o json          with all problems`)
   addView(status, async (session) => {
-    const found = await session.admin().call('Status')
+    const found = await statusOf(session.admin())
     const nodes = [...(await session.admin().list('nodes'))].sort(byId)
     const operators = await operatorsOf(session, found)
     return {
@@ -51,9 +52,9 @@ Examples:
 
 /** Only the placement leader knows them, and the status must not depend on it. */
 async function operatorsOf(session: CliSession, status: Status): Promise<readonly Operator[]> {
-  if (!status.placementLeader || !status.replicasWanted) return []
+  if (!status.placementLeader || !status.replicasWanted || unservedProblemOf(status)) return []
   const listing = session.admin().list('operators')
-  return (await listing.catch(ignoring('UNIMPLEMENTED', 'NO_QUORUM', 'INTERNAL'))) ?? []
+  return (await listing.catch(ignoring('NO_QUORUM', 'INTERNAL'))) ?? []
 }
 
 /** Exported for tests. */

@@ -19,7 +19,7 @@ export async function storedCollections(
       decodeCollection,
     )
   } catch (error) {
-    if (hasCode(error, 'PERMISSION_DENIED', 'UNIMPLEMENTED', 'KEYSPACE_UNKNOWN')) return []
+    if (hasCode(error, 'PERMISSION_DENIED', 'KEYSPACE_UNKNOWN')) return []
     throw error
   }
 }

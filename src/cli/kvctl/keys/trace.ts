@@ -88,8 +88,7 @@ function clientSpan(exchanges: readonly Exchange[], startMs: number, endMs: numb
 
 function noteOf({ respondedMs, error = '', trace }: Exchange): string {
   if (respondedMs === undefined) return 'no response'
-  if (trace !== undefined) return ''
-  return error === '' ? 'no details: the node runs a release before 0.6.0' : error
+  return trace === undefined ? error : ''
 }
 
 function nodeSpan(span: wire.Span.$Properties, arrivedMs: number): TraceSpan {

@@ -47,9 +47,8 @@ function textOf(error: unknown, hints: Hints): string {
     return `error: ${unknownOutcomeText(error.message)} (OUTCOME_UNKNOWN)\n  find out with: ${resolve}`
   }
   if (error instanceof RingKvError) {
-    // Earlier releases call a permission a "right".
     const lacksPermission =
-      error.code === 'PERMISSION_DENIED' && /lacks the (permission|right)/.test(error.message)
+      error.code === 'PERMISSION_DENIED' && error.message.includes('lacks the permission')
     return hints.within(
       lacksPermission ? `${errorLine(error)}\n${PERMISSION_ADVICE}` : errorLine(error),
     )
