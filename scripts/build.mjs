@@ -4,6 +4,7 @@
 // file that includes its dependencies, except those that are rarely needed or not JavaScript.
 import { execFile, execFileSync } from 'node:child_process'
 import {
+  chmodSync,
   copyFileSync,
   existsSync,
   mkdirSync,
@@ -17,6 +18,7 @@ import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import { CLIENT_BUNDLE, CLIENT_DEPENDENCIES } from './client-bundle.mjs'
+import { asAscii, lazyModules } from './kvctl-bundle.mjs'
 
 // The first `npx kvctl` in a checkout runs `prepare` again. Do not rebuild then: a cluster may be
 // running from dist/.
@@ -72,13 +74,19 @@ const COMMONJS = {
   },
 }
 const NOT_BUNDLED = ['@grpc/proto-loader', '@node-rs/*', 'rocksdb-native']
+const KVCTL_BUNDLE = 'dist/cli/kvctl/main.cjs'
 // CommonJS, because the bundled packages call `require`.
 await build({
   ...COMMONJS,
   entryPoints: ['src/cli/kvctl/main.ts'],
-  outfile: 'dist/cli/kvctl/main.cjs',
+  outfile: KVCTL_BUNDLE,
   external: NOT_BUNDLED,
+  plugins: [lazyModules],
 })
+writeFileSync(KVCTL_BUNDLE, asAscii(readFileSync(KVCTL_BUNDLE, 'utf8')))
+// kvctl's entry is CommonJS too, so that Node.js does not start its loader of ES modules.
+await build({ ...COMMONJS, entryPoints: ['src/cli/kvctl.ts'], outfile: 'dist/cli/kvctl.js' })
+chmodSync('dist/cli/kvctl.js', 0o755)
 // For loaders that cannot `require` an ES module: Jest, and Node.js before 20.19.
 await build({ ...COMMONJS, ...CLIENT_BUNDLE, outfile: 'dist/client/index.cjs' })
 await build({
@@ -134,11 +142,11 @@ function licenseComment(name) {
   return `/*! ${name}\n${readFileSync(`node_modules/${name}/LICENSE`, 'utf8')}*/`
 }
 
-// Each program starts from a small file in dist/cli/ that imports the ES module of the same name.
+// Each other program starts from a small file in dist/cli/ that imports the ES module of the same name.
 //
 // These files are CommonJS because of kvd. libuv sizes its thread pool on first use, and Node.js 20
 // uses the pool to load an ES module, so no ES module runs early enough to set the size. A
-// package.json selects the module type of a whole directory, so all four entries are alike.
+// package.json selects the module type of a whole directory, so all entries are alike.
 const NODE_HEADER = '#!/usr/bin/env node'
 // Both a shell script and JavaScript: when executed, kvd starts through its launcher, which sizes
 // the heap. Log writes must not queue behind engine reads, and libuv's default of four threads is
@@ -157,7 +165,7 @@ setType('dist/cli', 'commonjs')
 for (const entry of readdirSync('dist/cli', { withFileTypes: true })) {
   if (entry.isDirectory()) setType(`dist/cli/${entry.name}`, 'module')
 }
-for (const name of ['kvd', 'kvctl', 'kvbench', 'ringkv-deploy']) {
+for (const name of ['kvd', 'kvbench', 'ringkv-deploy']) {
   const path = `dist/cli/${name}`
   renameSync(`${path}.js`, `${path}.mjs`)
   const header = name === 'kvd' ? KVD_HEADER : NODE_HEADER

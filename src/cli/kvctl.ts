@@ -1,11 +1,16 @@
-/** kvctl: the command-line client of RingKV. */
-import { createRequire } from 'node:module'
+#!/usr/bin/env node
+/** kvctl: the command-line client of RingKV. The build bundles main.ts into main.cjs. */
+import { fileURLToPath } from 'node:url'
 import type * as program from './kvctl/main.ts'
-import { enablePrivateCompileCache } from './startup/compile-cache.ts'
+import { CachedBundle } from './startup/cached-bundle.ts'
+import { cacheDirectory } from './startup/compile-cache.ts'
 
-enablePrivateCompileCache()
-// The build bundles main.ts and its packages into main.cjs.
-const { main } = import.meta.url.endsWith('.mjs')
-  ? (createRequire(import.meta.url)('./kvctl/main.cjs') as typeof program)
-  : await import('./kvctl/main.ts')
-await main()
+/** The exit code of Node.js for a program that awaits a promise that can never settle. */
+const EXIT_UNSETTLED = 13
+
+const path = fileURLToPath(new URL('kvctl/main.cjs', import.meta.url))
+const bundle = new CachedBundle(path, cacheDirectory())
+const { main } = bundle.run() as typeof program
+// `main` ends the process itself.
+process.once('beforeExit', () => (process.exitCode ??= EXIT_UNSETTLED))
+void main(() => bundle.markWarm())

@@ -10,7 +10,8 @@ import { checkArguments } from '../../syntax/strict-text.ts'
 import { handleOutputErrors, setOutputRole } from './output/output-errors.ts'
 import { printWarnings } from './output/warnings.ts'
 
-export async function main(): Promise<void> {
+/** @param onConnected called when the command has connected a data client */
+export async function main(onConnected?: () => void): Promise<void> {
   handleOutputErrors()
   printWarnings()
 
@@ -21,6 +22,7 @@ export async function main(): Promise<void> {
       isColored: process.stdout.isTTY && process.env['NO_COLOR'] === undefined,
       write: standardOutput(),
       ask: prompt,
+      onConnected,
     },
     VERSION,
     process.argv.slice(2),

@@ -15,9 +15,15 @@ const STICKY = 0o1000
 export function enablePrivateCompileCache(): void {
   const { enableCompileCache } = module as { readonly enableCompileCache?: (at: string) => unknown }
   if (enableCompileCache === undefined) return
-  // systemd sets this variable for a unit with CacheDirectory=.
-  const directory = privateDirectoryIn(process.env['CACHE_DIRECTORY']?.split(':')[0] ?? tmpdir())
+  const directory = cacheDirectory()
   if (directory !== undefined) enableCompileCache(directory)
+}
+
+/** Undefined if there is no private directory, or the user has turned the cache off. */
+export function cacheDirectory(): string | undefined {
+  if (process.env['NODE_DISABLE_COMPILE_CACHE'] !== undefined) return undefined
+  // systemd sets this variable for a unit with CacheDirectory=.
+  return privateDirectoryIn(process.env['CACHE_DIRECTORY']?.split(':')[0] ?? tmpdir())
 }
 
 /** Creates this user's directory; undefined if another user could change or replace it. */

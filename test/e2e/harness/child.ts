@@ -1,6 +1,5 @@
 /** A child process with captured output. No child outlives the test process. */
 import { spawn, type ChildProcess } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
 import { countProgramStart, eventually } from './eventually.ts'
 
 export interface Exit {
@@ -29,11 +28,6 @@ const ENVIRONMENT = {
   // A node zero-fills its log files, which takes 128 MiB of writes at the default size.
   ...(IS_TEST ? { RINGKV_LOG_FILE_SIZE: '4MiB' } : {}),
 }
-const CACHE_PRELOAD = fileURLToPath(new URL('kvctl-cache.cjs', import.meta.url))
-const KVCTL_ENVIRONMENT = {
-  ...ENVIRONMENT,
-  ...(IS_TEST ? { NODE_OPTIONS: `--require ${JSON.stringify(CACHE_PRELOAD)}` } : {}),
-}
 const OUTPUT_CHARS_MAX = 1 << 26
 const liveChildren = new Set<Child>()
 
@@ -54,11 +48,10 @@ export class Child {
       options.node ?? process.execPath,
       ...[program, ...args],
     ]
-    const defaults = program.endsWith('/kvctl.js') ? KVCTL_ENVIRONMENT : ENVIRONMENT
     countProgramStart()
     const child = spawn(command!, rest, {
       stdio: ['pipe', 'pipe', 'pipe'],
-      env: { ...defaults, ...options.environment },
+      env: { ...ENVIRONMENT, ...options.environment },
       detached: options.ownGroup === true,
       ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
     })

@@ -47,6 +47,8 @@ export interface Environment {
   readonly write: Write
   /** Prompts the user. Resolves to undefined if there is no terminal. */
   readonly ask: (question: string) => Promise<string | undefined>
+  /** Called when a data client has connected. */
+  readonly onConnected?: (() => void) | undefined
 }
 
 export class CliSession {
@@ -60,6 +62,7 @@ export class CliSession {
   private readonly options: GlobalOptions
   private readonly tls: ClientFiles | undefined
   private readonly login: LoginOptions
+  private readonly onConnected: Environment['onConnected']
   private kvClient: RingKvClient | undefined
   private adminClient: AdminClient | undefined
 
@@ -68,6 +71,7 @@ export class CliSession {
       throw usageError('--keyspace is empty; omit it to use the default keyspace')
     this.options = options
     this.ask = environment.ask
+    this.onConnected = environment.onConnected
     this.caller = options.actor ?? environment.variables['USER'] ?? ''
     const { isTerminal, write, isColored } = environment
     const format = parseFormat(options.output)
@@ -98,6 +102,7 @@ export class CliSession {
       ...(keyspace === undefined ? {} : { keyspace }),
       ...(actor === undefined ? {} : { actor }),
     })
+    this.onConnected?.()
     return this.kvClient
   }
 
