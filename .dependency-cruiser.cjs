@@ -184,7 +184,7 @@ const MIGRATIONS = {
     'server/store/placement/placement-replica',
   ],
   'placement-settings': [
-    'placement/(commands/apply-cluster|commands/cluster-version|map/cluster-view|scheduler/split-size)',
+    'placement/(commands/apply-cluster|commands/cluster-version|map/cluster-view)',
   ],
   formats: ['placement/commands/command', 'server/store/placement/placement-row'],
   cluster: ['server/.*'],

@@ -45,7 +45,7 @@ export interface GrowingOptions {
   readonly shards?: number
   /** The labels of the node with this index, counted from 0. */
   readonly labels?: (index: number) => Record<string, string>
-  /** Whether the cluster starts with the layout of releases without copysets. */
+  /** Whether the cluster starts with a layout without copysets. */
   readonly isScattered?: boolean
   readonly settings?: Partial<Settings>
 }

@@ -165,7 +165,7 @@ describe('a cluster that gains nodes', () => {
   })
 })
 
-describe('a cluster of an older release', () => {
+describe('a cluster that started without copysets', () => {
   function scattered(labels): GrowingCluster {
     const cluster = new GrowingCluster({ nodes: 48, labels, isScattered: true })
     cluster.fillTo(10 * GIB)

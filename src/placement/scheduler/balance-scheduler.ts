@@ -4,7 +4,6 @@
  * and recomputed once it has been executed. This converges, because a plan moves nothing that is
  * within tolerance.
  */
-import { hasFeature } from '../../base/features.ts'
 import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
 import type { Sliced } from '../../base/sliced.ts'
@@ -183,7 +182,7 @@ export function maySplitForBalance(view: ClusterView, hosts: ReplicaHosts): bool
     return registeredAt !== nodes[0]!.registeredAt && !successors.has(id)
   })
   const isSettled = nodes.every(({ id, intent }) => intent !== 'member' || hosts.isLive(id))
-  return hasFeature(view, 'fewShards') && hasChanged && isSettled
+  return hasChanged && isSettled
 }
 
 /** Computes the rebalancing plan, without the moves that an unresponsive node holds up. */

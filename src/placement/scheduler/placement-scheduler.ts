@@ -7,7 +7,6 @@
  * All state here is soft. A new leader starts with the stored plan, if there is one, and reaches
  * the same decisions, except that it may retry a failed operator slightly sooner.
  */
-import { hasFeature } from '../../base/features.ts'
 import type { ShardId, Timestamp } from '../../base/ids.ts'
 import { replicaOn } from '../../shard/descriptor.ts'
 import type { Command } from '../commands/command.ts'
@@ -189,7 +188,7 @@ export class PlacementScheduler {
         if (round.claim('balance', shard)) round.propose('balance', shard, { kind: 'split', token })
       }
     }
-    const plan = hasFeature(view, 'storedPlans') ? balancer.planToStore : undefined
+    const plan = balancer.planToStore
     return identityOf(plan) === identityOf(storedPlan)
       ? undefined
       : { kind: 'store-plan', ...(plan && { plan }) }

@@ -35,9 +35,9 @@ export interface TaskReport {
   readonly dropped: number
   /** Work completed in the last minute, or since the task began if that was later. */
   readonly lately: Amount
-  /** The length of that period. A leader of an earlier release omits it. */
+  /** The length of that period. */
   readonly latelyMs?: number
-  /** The ids of the running operators that do its work. Older leaders omit them. */
+  /** The ids of the running operators that do its work. */
   readonly operators?: readonly number[]
   /** The first blocked shards, with the reasons. */
   readonly waiting: readonly Waiting[]
@@ -48,8 +48,8 @@ export interface PlacementWork {
   readonly tasks: readonly TaskReport[]
   /** All running operators and the last few hundred finished ones, sorted by id. */
   readonly operators: readonly Operator[]
-  /** The size of each running operator's shard, by operator id. Older leaders omit it. */
-  readonly operatorBytes?: Readonly<Record<number, number>>
+  /** The size of each running operator's shard, by operator id. */
+  readonly operatorBytes: Readonly<Record<number, number>>
   /** The active maintenance windows. */
   readonly maintenance: readonly Maintenance[]
 }

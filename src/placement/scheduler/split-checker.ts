@@ -3,7 +3,6 @@
  * by size, and those that load-policy.ts selects. If a single token has all the data or load, a
  * split cannot help, and that is only reported. Splits for new nodes are part of rebalancing.
  */
-import { hasFeature } from '../../base/features.ts'
 import type { ShardId } from '../../base/ids.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { loadSplitText } from './load-causes.ts'
@@ -11,7 +10,7 @@ import type { LoadPolicy } from './load-policy.ts'
 import type { Observations } from './observations.ts'
 import type { Round } from './round.ts'
 import { splitPoint } from './split-point.ts'
-import { splitBytes, splitSettings } from './split-size.ts'
+import { splitBytes } from './split-size.ts'
 
 /** Shares are sums of fractions. A share this close to an integer is treated as that integer. */
 const ROUNDING = 1e-6
@@ -22,15 +21,10 @@ export function proposeSplits(
   { shards }: Observations,
   policy?: LoadPolicy,
 ): void {
-  const settings = splitSettings(view)
+  const { settings } = view
   const split = (shard: ShardId, token: number, cause: string): boolean => {
     if (!round.claim('size', shard)) return false
-    round.propose(
-      'size',
-      shard,
-      { kind: 'split', token },
-      hasFeature(view, 'loadPolicy') ? cause : '',
-    )
+    round.propose('size', shard, { kind: 'split', token }, cause)
     return true
   }
   const isOversized = (shard: ShardId, bytes: number): boolean =>

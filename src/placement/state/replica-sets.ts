@@ -3,7 +3,6 @@
  * are led by one node, so that their messages and log writes share batches. Placement and
  * elections follow the rules here. See docs/internals/placement.md "Leader balancing".
  */
-import { hasFeature, type Versioned } from '../../base/features.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { Settings } from './settings.ts'
 
@@ -13,9 +12,8 @@ import type { Settings } from './settings.ts'
  */
 export const GATHERED_SHARDS_MAX = 512
 
-/** Older nodes spread leaders, and would undo the work of newer ones. */
-export function gathersLeaders(view: Versioned & { readonly settings: Settings }): boolean {
-  return hasFeature(view, 'gatheredLeaders') && view.settings.spreadLeaders === 0
+export function gathersLeaders(view: { readonly settings: Settings }): boolean {
+  return view.settings.spreadLeaders === 0
 }
 
 /** A 48-bit hash of a replica set, independent of the order of its nodes. */

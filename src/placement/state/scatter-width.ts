@@ -1,5 +1,4 @@
 /** Whether the setting `scatterWidth` constrains a cluster. */
-import { FEATURES } from '../../base/features.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 
 /**
@@ -7,11 +6,10 @@ import type { ClusterView } from '../map/cluster-view.ts'
  * this many nodes satisfies it.
  */
 export function scatterBound(
-  { settings, clusterVersion }: Pick<ClusterView, 'settings' | 'clusterVersion'>,
+  { settings }: Pick<ClusterView, 'settings'>,
   nodes: number,
   replicas: number,
 ): number {
   const { scatterWidth } = settings
-  const applies = clusterVersion.number >= FEATURES.copysets.since && replicas > 1
-  return applies && nodes - 1 > scatterWidth ? scatterWidth : 0
+  return replicas > 1 && nodes - 1 > scatterWidth ? scatterWidth : 0
 }

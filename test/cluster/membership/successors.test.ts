@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict'
 import { FatalError } from '../../../src/base/errors.ts'
-import { FEATURES } from '../../../src/base/features.ts'
 import { nodeId } from '../../../src/base/ids.ts'
 import { isVoting } from '../../../src/shard/descriptor.ts'
 import { addressOf, COPY_RATE, MovingCluster } from '../rig/moving-cluster.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { rigKvctl } from '../rig/rig-kvctl.ts'
 
 const labels = (id: number): string => `host=h${id}`
@@ -176,28 +174,25 @@ describe('replacing a node with a successor', () => {
     await rig.assertEqualReplicas(rig.shards[0]!)
   })
 
-  for (const version of [FEATURES.successors.since, undefined]) {
-    it(`gives a dead successor's place to the next one, at version ${version ?? 'latest'}`, async () => {
-      const release = version === undefined ? {} : { release: releaseAt(version) }
-      cluster = await MovingCluster.started({ nodes: 3, labels, ...release }, 6)
-      await replace(3, 4)
-      await cluster.join(4, labels(4))
-      await cluster.until('the move of placement', () => cluster.layout[0]!.join() === '1,2,4')
-      for (const plan of [true, false])
-        await assert.rejects(replace(3, 5, plan), { code: 'ALREADY_EXISTS' })
-      cluster.rig.crash(4)
-      await cluster.rig.time.pass(7_000)
-      assert.match((await replace(3, 5)).warnings.join(), /"kvctl node remove 4 --lost"/)
-      await cluster.join(5, labels(5))
-      await cluster.call('DrainNode', { node: 4, remove: true, lost: true })
-      await cluster.tasksEnded()
-      assert.deepEqual(
-        cluster.placement.tasks().map(({ state }) => state),
-        ['failed', 'done', 'done'],
-      )
-      assert.deepEqual(cluster.layout.map(String), ['1,2,5', '1,2,5'])
-    })
-  }
+  it("gives a dead successor's place to the next one", async () => {
+    cluster = await MovingCluster.started({ nodes: 3, labels }, 6)
+    await replace(3, 4)
+    await cluster.join(4, labels(4))
+    await cluster.until('the move of placement', () => cluster.layout[0]!.join() === '1,2,4')
+    for (const plan of [true, false])
+      await assert.rejects(replace(3, 5, plan), { code: 'ALREADY_EXISTS' })
+    cluster.rig.crash(4)
+    await cluster.rig.time.pass(7_000)
+    assert.match((await replace(3, 5)).warnings.join(), /"kvctl node remove 4 --lost"/)
+    await cluster.join(5, labels(5))
+    await cluster.call('DrainNode', { node: 4, remove: true, lost: true })
+    await cluster.tasksEnded()
+    assert.deepEqual(
+      cluster.placement.tasks().map(({ state }) => state),
+      ['failed', 'done', 'done'],
+    )
+    assert.deepEqual(cluster.layout.map(String), ['1,2,5', '1,2,5'])
+  })
 
   it('removes a dead successor by giving its replicas back to the old node', async () => {
     cluster = await MovingCluster.started({ nodes: 3, labels }, 6)
@@ -284,11 +279,5 @@ describe('replacing a node with a successor', () => {
       await assert.rejects(cluster.call('ReplaceNode', { node: 3, ...request }), { code, message })
     }
     assert.equal(cluster.placement.tasks().length, 1)
-  })
-
-  it('is refused below its cluster version', async () => {
-    const release = releaseAt(FEATURES.successors.since - 1)
-    cluster = await MovingCluster.started({ nodes: 1, release })
-    await assert.rejects(replace(1, 2), { code: 'UNIMPLEMENTED' })
   })
 })

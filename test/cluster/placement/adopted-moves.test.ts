@@ -1,8 +1,5 @@
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../../src/base/features.ts'
 import { MovingCluster } from '../rig/moving-cluster.ts'
-import { releaseAt } from '../rig/releases.ts'
-import type { RigOptions } from '../rig/rig-cluster.ts'
 import { rigKvctl } from '../rig/rig-kvctl.ts'
 
 describe('a plan that is applied while automatic balancing copies a replica', () => {
@@ -16,8 +13,8 @@ describe('a plan that is applied while automatic balancing copies a replica', ()
   const states = () => cluster.placement.tasks().map(({ state }) => state)
 
   /** Turns balancing off in the end, so that it cannot make up for the task. */
-  async function applyDuringCopy(early: number[], late: number[], options?: Partial<RigOptions>) {
-    cluster = await MovingCluster.started({ nodes: 3, ...options }, 8)
+  async function applyDuringCopy(early: number[], late: number[]) {
+    cluster = await MovingCluster.started({ nodes: 3 }, 8)
     for (const id of early) await cluster.join(id)
     await cluster.until('a copy', () => copy() !== undefined)
     const running = copy()!
@@ -89,13 +86,6 @@ describe('a plan that is applied while automatic balancing copies a replica', ()
     await cluster.set('rebalancePaused', 0)
     await cluster.tasksEnded()
     for (const nodes of cluster.layout.slice(1)) assert(nodes.length === 3 && !nodes.includes(node))
-  })
-
-  it('does not cancel the copy before the cluster version lets it adopt', async () => {
-    await applyDuringCopy([4, 5, 6], [], { release: releaseAt(FEATURES.adoptedMoves.since - 1) })
-    await cluster.tasksEnded()
-    assert.deepEqual(cancelled(), [])
-    assertEven()
   })
 })
 

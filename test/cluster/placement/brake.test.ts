@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../../src/base/features.ts'
 import { replicationText } from '../../../src/cli/deploy/moves.ts'
 import { printStatus } from '../../../src/cli/kvctl/cluster/status-command.ts'
 import { Output } from '../../../src/cli/kvctl/output/output.ts'
 import { COPY_RATE, MovingCluster } from '../rig/moving-cluster.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { RigOperator } from '../rig/rig-operator.ts'
 
@@ -119,18 +117,5 @@ describe('the control of rebalancing', () => {
     const starts = [...cluster.placement.view.shards.descriptors()].map(({ range }) => range.start)
     assert.deepEqual(starts, [0, ...plan.splits])
     assert.deepEqual([1, 2, 3, 4, 5].map(heldBy), [3, 3, 3, 3, 3])
-  })
-
-  it('stores nothing new below its cluster version', async () => {
-    const release = releaseAt(FEATURES.storedPlans.since - 1)
-    cluster = await MovingCluster.started({ nodes: 3, release })
-    for (const name of ['rebalancePaused', 'snapshotRate'])
-      await assert.rejects(cluster.set(name, 0), { code: 'UNIMPLEMENTED' })
-    await cluster.join(4)
-    await cluster.until('a split', () => cluster.rig.shards.length > 1)
-    assert.doesNotMatch(
-      cluster.placement.toSnapshot().toString(),
-      /balancePlan|Paused|snapshotRate/,
-    )
   })
 })

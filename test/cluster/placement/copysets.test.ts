@@ -1,14 +1,12 @@
-/** The scatter width of new and upgraded clusters, and moves of large shards. */
+/** The scatter width of new and existing clusters, and moves of large shards. */
 import assert from 'node:assert/strict'
 import { nodeId } from '../../../src/base/ids.ts'
-import { RELEASE } from '../../../src/base/release.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { moveReplica } from '../../../src/server/services/admin/moves.ts'
 import { drainNode } from '../../../src/server/services/admin/node-tasks.ts'
 import { Rebalancing } from '../../../src/server/services/admin/rebalancing.ts'
 import { changeSettings } from '../../../src/server/services/admin/settings.ts'
 import { listTasks } from '../../../src/server/services/admin/tasks.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 
 const labels = (node: number) => `host=h${node % 3}`
@@ -25,42 +23,38 @@ function replicaSets(cluster: RigCluster): string[] {
   })
 }
 
-describe('the copysets of nine nodes on three hosts', () => {
+describe('the copysets of nodes on three hosts', () => {
   it('are disjoint in a new cluster', async () => {
     const cluster = await RigCluster.started({ nodes: 9, labels, settings: { initialShards: 18 } })
     assert.equal(new Set(replicaSets(cluster)).size, 3)
     cluster.assertHealthy()
   })
 
-  it('form in an upgraded cluster only through a plan, which survives a failover', async () => {
+  it('form under a lower scatter width only through a plan, which survives a failover', async () => {
     const settings = { initialShards: 18 }
-    const cluster = await RigCluster.started({ nodes: 9, labels, settings, release: releaseAt(8) })
+    const cluster = await RigCluster.started({ nodes: 6, labels, settings })
     const before = replicaSets(cluster)
-    assert.ok(new Set(before).size > 6)
+    assert.ok(new Set(before).size > 2)
     const change = new wire.ChangeSettingsRequest({
       settings: [{ name: 'scatterWidth', value: 2 }],
     })
-    const narrow = () => cluster.waitFor(changeSettings(cluster.node(9).node, change))
-    await assert.rejects(narrow(), { code: 'UNIMPLEMENTED' })
-    for (const { id } of cluster.all) await cluster.install(id, RELEASE)
-    await cluster.time.until(() => viewOf(cluster).clusterVersion.number >= 9, 'version 9', 30_000)
-    await narrow()
+    await cluster.waitFor(changeSettings(cluster.node(6).node, change))
     await cluster.time.pass(35_000)
     assert.deepEqual(replicaSets(cluster), before)
 
-    const rebalancing = new Rebalancing(cluster.node(9).node)
+    const rebalancing = new Rebalancing(cluster.node(6).node)
     const ask = (apply = '') =>
       cluster.waitFor(rebalancing.handle(new wire.RebalanceRequest({ apply, by: 'ada' })))
     const { planned } = await ask()
-    assert.ok(planned.peersBefore > 4 && planned.peersAfter === 2)
+    assert.ok(planned.peersBefore > 2 && planned.peersAfter === 2)
     await ask(planned.plan)
     const keys = [...keysOfShards(cluster).values()]
     const stateOfTask = async () =>
-      (await cluster.waitFor(listTasks(cluster.node(9).node)))[0].state
+      (await cluster.waitFor(listTasks(cluster.node(6).node)))[0].state
     let round = 0
     for (; (await stateOfTask()) === 'running'; round++) {
       assert.ok(round < 100)
-      await cluster.waitFor(Promise.all(keys.map((key) => cluster.client(9).put(key, `${round}`))))
+      await cluster.waitFor(Promise.all(keys.map((key) => cluster.client(6).put(key, `${round}`))))
       if (round === 2) {
         const { id } = placementOf(cluster)
         cluster.crash(id)
@@ -69,7 +63,7 @@ describe('the copysets of nine nodes on three hosts', () => {
       await cluster.time.pass(3_000)
     }
     assert.equal(await stateOfTask(), 'done')
-    assert.equal(new Set(replicaSets(cluster)).size, 3)
+    assert.equal(new Set(replicaSets(cluster)).size, 2)
     for (const key of keys) {
       assert.equal(await cluster.waitFor(cluster.client(1).get(key)), `${round - 1}`)
     }

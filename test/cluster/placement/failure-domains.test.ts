@@ -120,13 +120,6 @@ describe('a cluster of three hosts with two nodes each', () => {
     await allowSharing(1)
     assert.match((await planDrain(11 - member)).warnings.join(), /would have too many replicas/)
   })
-
-  it('refuses the setting and a new replication factor before cluster version 5', async () => {
-    await start({ release: releaseAt(4) })
-    await assert.rejects(allowSharing(1), /requires cluster version 5/)
-    const request = new wire.SetReplicasRequest({ replicas: 1, lower: true })
-    await assert.rejects(admin.call('SetReplicas', request), /requires cluster version 5/)
-  })
 })
 
 describe('nodes without labels on shared machines', () => {

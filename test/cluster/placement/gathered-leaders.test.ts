@@ -1,7 +1,5 @@
 /** One leader for the shards of a replica set: at bootstrap, under load and after failures. */
 import assert from 'node:assert/strict'
-import { RELEASE } from '../../../src/base/release.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { keysOfShards, RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import { RigOperator } from '../rig/rig-operator.ts'
@@ -150,15 +148,5 @@ describe('the shards of three nodes', () => {
     await cluster.waitFor(home().shutDown())
     await cluster.ready()
     assert.equal(counts(), '12,0,0')
-  })
-
-  it('stay spread until every node is upgraded, whichever leads placement', async () => {
-    await start({ release: releaseAt(11) })
-    for (const id of [1, 2]) {
-      await cluster.install(id, RELEASE)
-      await reach('4,4,4', 80_000)
-    }
-    await cluster.install(3, RELEASE)
-    await reach('12,0,0', 80_000)
   })
 })

@@ -1,15 +1,12 @@
 /** A cluster starts with one shard for each replica set, and splits when nodes join. */
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../../src/base/features.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { Rebalancing } from '../../../src/server/services/admin/rebalancing.ts'
 import { changeSettings } from '../../../src/server/services/admin/settings.ts'
 import { listTasks } from '../../../src/server/services/admin/tasks.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 
 const settings = { initialShards: 'default' }
-const OLDER = releaseAt(FEATURES.fewShards.since - 1)
 
 describe('a cluster with the default number of shards', () => {
   let cluster: RigCluster
@@ -36,16 +33,6 @@ describe('a cluster with the default number of shards', () => {
     cluster = await RigCluster.started({ nodes: 5, settings, labels: (id) => `host=h${id % 3}` })
     assert.equal(counts(), '1 1 2 1 1')
   })
-
-  for (const older of [1, 3]) {
-    it(`has the count of the earlier release if member ${older} runs it`, async () => {
-      cluster = new RigCluster({ nodes: 3, settings })
-      cluster.node(older).release = OLDER
-      for (const { id } of cluster.all) await cluster.start(id)
-      await cluster.ready()
-      assert.equal(counts(), '12 12 12')
-    })
-  }
 
   it('splits once for three nodes that join within seconds', async () => {
     cluster = await RigCluster.started({ nodes: 3, settings })

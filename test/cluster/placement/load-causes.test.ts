@@ -1,8 +1,6 @@
 /** What an administrator is told about load, leaders and splits. */
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../../src/base/features.ts'
 import { leaderText } from '../../../src/placement/scheduler/load-causes.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 
@@ -89,10 +87,5 @@ describe('a shard whose leader is short of CPU', () => {
       assert.match(leaderText({ electionCause }, move), /^moved from node 2/)
     assert.match(leaderText({ electionCause: 'timeout' }, move), /was lost$/)
     assert.equal(leaderText({}, undefined), '')
-  })
-
-  it('stores no cause that an older placement member would drop', async () => {
-    await start({ release: releaseAt(FEATURES.loadPolicy.since - 1) })
-    assert.equal((await shardsAfter(80))[1]?.splitCause, 'its size or load')
   })
 })

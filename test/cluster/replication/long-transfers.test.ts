@@ -1,9 +1,7 @@
 /** A replica move whose snapshot takes long relative to the log's budget, or does not fit. */
 import assert from 'node:assert/strict'
-import { RELEASE } from '../../../src/base/release.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { checkRemoval, drainNode } from '../../../src/server/services/admin/node-tasks.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 
@@ -18,8 +16,8 @@ const SETTINGS = {
 const VALUE = 'x'.repeat(2 ** 15)
 
 /** A shard of 1 MiB, whose snapshot takes eight seconds, and a node that has no replica of it. */
-async function loaded(seed: number, release = RELEASE) {
-  const cluster = await RigCluster.started({ nodes: 4, seed, release, settings: SETTINGS })
+async function loaded(seed: number) {
+  const cluster = await RigCluster.started({ nodes: 4, seed, settings: SETTINGS })
   const shard = cluster.shards[0]!
   const { node: leader, replica } = cluster.leader(shard)
   const client = cluster.client(leader.id)
@@ -47,8 +45,8 @@ async function loaded(seed: number, release = RELEASE) {
 }
 
 /** Such a shard with a voter that is behind the leader's log and has no room for the snapshot. */
-async function withFullVoter(seed: number, release = RELEASE) {
-  const rig = await loaded(seed, release)
+async function withFullVoter(seed: number) {
+  const rig = await loaded(seed)
   const { cluster, shard, leader, source, client } = rig
   const voter = cluster.node(source.node)
   const last = voter.directory.raftLog.shard(shard).lastIndex()
@@ -159,13 +157,5 @@ describe('a long snapshot transfer', () => {
     const request = new wire.CheckRemovalRequest({ nodes: [node] })
     const { problems } = await cluster.waitFor(checkRemoval(leader.node, request))
     assert.deepEqual(problems, [{ code: 'NO_QUORUM', shard, domain: '' }])
-  })
-
-  it('that does not fit on a lagging voter raises no alarm below cluster version 9', async () => {
-    const { cluster, leader, isMoved } = await withFullVoter(5, releaseAt(8))
-    await cluster.time.pass(340_000)
-    assert.equal(leader.node.store.snapshots.alarms().length, 1)
-    assert.deepEqual(leader.node.store.alarms(), [])
-    assert(!isMoved())
   })
 })

@@ -5,7 +5,6 @@ import { buildProgram } from '../../../src/cli/kvctl/program.ts'
 import { AdminClient } from '../../../src/client/api/admin/admin-client.ts'
 import { problemsOf } from '../../../src/doctor/status-problems.ts'
 import { clusterBy } from '../../../src/deploy/rolling/cluster.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import type { Packet } from '../rig/rig-network.ts'
@@ -272,14 +271,6 @@ describe('a slow node', () => {
     for (const node of [leader, followers[1]]) slowDisk(node, 150)
     await assertHandsOver()
     assert.equal(ledBy(followers[1]), 0)
-  })
-
-  it('hands over below cluster version 13, with a flag that older nodes know', async () => {
-    await start({ release: releaseAt(12) })
-    slowDisk(leader)
-    await assertHandsOver()
-    assert(followers[0].node.peers.healthOf(leader.id).resting)
-    assert.deepEqual((await cluster.waitFor(admin().call('Status'))).problems, [])
   })
 
   it('that was always far away is no problem, and leads only what an administrator chooses', async () => {

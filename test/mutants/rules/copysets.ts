@@ -22,14 +22,6 @@ export const COPYSET_MUTANTS: readonly Mutant[] = [
     caughtBy: COPYSETS,
   },
   {
-    name: 'large-shards-before-upgrade',
-    rule: 'shards grow beyond 256 MiB only once every node can handle them',
-    where: 'src/base/features.ts',
-    find: 'largeShards: gated(9',
-    put: 'largeShards: gated(8',
-    caughtBy: SCHEDULER,
-  },
-  {
     name: 'incoming-replicas-take-no-space',
     rule: 'a move starts only if it fits beside the replicas that its target is receiving',
     where: 'src/placement/scheduler/target-selector.ts',

@@ -112,14 +112,6 @@ export const LOAD_POLICY: MutantGroup = {
       caughtBy: CAUSES,
     },
     {
-      name: 'split-cause-ungated',
-      rule: 'no cause is stored that an older member would drop',
-      where: 'src/placement/scheduler/split-checker.ts',
-      find: "hasFeature(view, 'loadPolicy')",
-      put: "hasFeature(view, 'base')",
-      caughtBy: CAUSES,
-    },
-    {
       name: 'costly-token-for-older-leader',
       rule: 'an older placement leader gets no token that divides transactions',
       where: 'src/server/control/membership/shard-loads.ts',

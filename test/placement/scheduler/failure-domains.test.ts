@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { nodeId, timestamp } from '../../../src/base/ids.ts'
+import { RELEASE } from '../../../src/base/release.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { cancellationReason } from '../../../src/placement/scheduler/cancellation.ts'
 import { blockedRepairs, sharedDomains } from '../../../src/placement/scheduler/domain-report.ts'
@@ -22,7 +23,7 @@ function labelsOf(word: string): Record<string, string> {
 
 function modelOf(words: string, options: Partial<ModelOptions> = {}): Model {
   const labels = words.split(' ').map(labelsOf)
-  const base = { nodes: labels.length, zones: 0, shards: 6, replicas: 3, labels, version: 5 }
+  const base = { nodes: labels.length, zones: 0, shards: 6, replicas: 3, labels }
   return new Model({ ...base, ...options }, new SeededRandom(1))
 }
 
@@ -53,7 +54,7 @@ const waits = ({ decision }: Model): string[] => [
 
 function join(model: Model, word: string): void {
   const port = 7500 + model.machine.view.nodes().length
-  const speaks = { oldest: 1, newest: 5 }
+  const speaks = RELEASE.supported
   model.send(registerCommand(`disk-${port}`, { ...profile(port), labels: labelsOf(word), speaks }))
 }
 
@@ -158,13 +159,6 @@ describe('the scheduler under the failure-domain rule', () => {
     model.broken.set(shard, [replica])
     model.turn()
     assert.deepEqual(model.running[0]?.action, { kind: 'replace', add: 0, remove: replica })
-  })
-
-  it('repairs onto a shared host until the cluster version lets an administrator choose', () => {
-    const model = modelOf('a a b c', { version: 4 })
-    stop(model, 4)
-    run(model)
-    assert.deepEqual(layouts(model), ['aab'])
   })
 
   it('cancels an operator that was started against the rule before the version rose', () => {

@@ -76,9 +76,8 @@ describe('the split size', () => {
     assert.equal(splits(machine, 300 * MIB), 0)
   })
 
-  it('is 256 MiB below cluster version 9, and has no settings there', () => {
+  it('has no settings in entries below cluster version 9', () => {
     const machine = cluster(3, 48, 8)
-    assert.equal(splits(machine, 257 * MIB), 48)
     for (const name of ['splitMinBytes', 'splitMaxBytes', 'loadSplitReplicas', 'scatterWidth']) {
       assert.equal(set(machine, { [name]: 1 }).message, `there is no setting ${name}`)
       assert.ok(!machine.toSnapshot().includes(name))

@@ -5,6 +5,7 @@
  */
 import assert from 'node:assert/strict'
 import type { NodeId, ReplicaId, ShardId } from '../../../src/base/ids.ts'
+import { OLDEST_SERVED } from '../../../src/base/release.ts'
 import { nodeId, replicaId, timestamp } from '../../../src/base/ids.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
@@ -24,7 +25,7 @@ export interface ModelOptions {
   readonly replicas: number
   /** Labels of each node, instead of `zones`. */
   readonly labels?: readonly Readonly<Record<string, string>>[]
-  /** The cluster version; default 1. */
+  /** The cluster version; by default the oldest that is served. */
   readonly version?: number
 }
 
@@ -60,7 +61,7 @@ export class Model {
       ...profile(7401 + index, options.zones > 0 ? `zone-${index % options.zones}` : undefined),
       ...(options.labels && { labels: options.labels[index]! }),
     }))
-    const { shards, replicas, version = 1 } = options
+    const { shards, replicas, version = OLDEST_SERVED } = options
     const lives = members.map(({ id }) => ({ node: id, boot: 0 }))
     this.machine = machineAfter([
       { ...bootstrapCommand, members, replicas, initialShards: shards },

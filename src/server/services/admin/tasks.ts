@@ -23,7 +23,7 @@ export async function listTasks(node: Node): Promise<wire.TaskInfo.$Properties[]
       .filter(({ id, action }) => report.operators?.includes(id) && 'add' in action && action.add)
       .map((operator) => {
         const sender = node.requests.router.leaderOf(operator.shard)?.node
-        return { operator, sender, bytes: operatorBytes?.[operator.id] ?? 0 }
+        return { operator, sender, bytes: operatorBytes[operator.id] ?? 0 }
       })
     const { snapshotRate } = node.pacer
     const speed = { bytes: report.lately.bytes, ms: report.latelyMs ?? 0, snapshotRate }
@@ -88,7 +88,7 @@ export async function listOperators(node: Node): Promise<wire.RunningOperator.$P
     const { add = 0, remove = 0 } = action.kind === 'replace' ? action : {}
     const from = remove === 0 ? 0 : (node.cluster.nodeOfReplica(shard, remove) ?? 0)
     const text = operatorText(operator, node.cluster)
-    const bytes = add === 0 ? 0 : (operatorBytes?.[id] ?? 0)
+    const bytes = add === 0 ? 0 : (operatorBytes[id] ?? 0)
     const copy = { bytes, bytesCopied: Math.round(bytes * copiedFraction(operator)) }
     return { id, shard, kind: action.kind, from, to: add, step, reason, createdAt, text, ...copy }
   })
