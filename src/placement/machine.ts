@@ -82,7 +82,7 @@ interface SnapshotRecord {
   readonly cluster: ClusterRecord | undefined
   readonly next: PlacementState['next']
   readonly operators: readonly Operator[]
-  /** This and the next two lists are missing from snapshots of older releases. */
+  /** A stored snapshot may lack this and the next two lists. */
   readonly tasks?: readonly Task[]
   readonly maintenance?: readonly Maintenance[]
   readonly unheardNodes?: readonly IdRange[]

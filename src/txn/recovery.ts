@@ -685,7 +685,7 @@ export class Recovery {
   }
 }
 
-/** A record from before cluster version 10 has no facts, but on one shard it lists every write. */
+/** A stored record may have no facts, but on one shard it lists every write. */
 function withReportedFacts(
   outcome: Extract<Outcome, { kind: 'committed' }>,
   commit: CommitFacts,

@@ -56,8 +56,8 @@ export interface RangeCheck {
   /** Exclusive; empty string = no upper bound inside the partition. */
   readonly end: Key
   /**
-   * Partitions can share a token, so the first row tells which was scanned. From cluster version 12
-   * an empty scan has one row for that alone, with timestamp 0.
+   * Partitions can share a token, so the first row tells which was scanned. An empty scan has
+   * one row for that alone, with timestamp 0.
    */
   readonly rows: readonly { readonly key: Key; readonly timestamp: Timestamp }[]
   readonly readAt: Timestamp
@@ -115,14 +115,14 @@ export interface DetectedConflict extends KeyRef {
  * A digest of what a gateway had read when it chose a branch and prepared it; 0 = it had read
  * nothing. Two gateways that read at different times may prepare the same request. Votes for
  * different plans must not be combined, because that could commit parts of two different branches.
- * From cluster version 10 on, the expiry of the operation id is added to it.
+ * The expiry of the operation id is added to it.
  */
 export type Plan = number
 
 /** The plan of a transaction that the client planned itself, or that reads nothing. */
 export const NO_PLAN: Plan = 0
 
-/** What the records of an operation say about its request, from cluster version 10 on. */
+/** What the records of an operation say about its request. Stored records may lack it. */
 export interface RequestFacts {
   /** Identifies the request, so that another one with the same id is not taken for a retry. */
   readonly requestHash?: number | undefined

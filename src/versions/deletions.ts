@@ -35,8 +35,8 @@ export function withoutStoredDelete(input: WriteInput): WriteInput {
 }
 
 /**
- * Whether an offline edit only repeats the expiry that it read. SDKs before 0.8.0 do that, because
- * they lack `keepExpiry`.
+ * Whether an offline edit only repeats the expiry that it read. An edit that was saved without
+ * `keepExpiry` does that.
  */
 export function repeatsExpiry({ expiry, ownDots }: IncomingWrite, base: Version): boolean {
   return ownDots.length > 0 && expiry !== 0 && expiry === base.expiry
@@ -60,8 +60,8 @@ export function expiresUnseenWrite({ incoming }: WriteInput, head: Version): boo
 
 /**
  * Whether an offline writer has marked its context as absent because it assumed an expiry, and not
- * because a read found no value. It says so with `deletedAt`. The SDK of release 0.13 does not, but
- * a base that never expired shows it too.
+ * because a read found no value. It says so with `deletedAt`. A saved edit may lack that field,
+ * but a base that never expired shows it too.
  */
 export function assumesExpiry(input: WriteInput, base: Version | undefined): boolean {
   const { context, ownDots, deletedAt } = input.incoming

@@ -40,7 +40,7 @@ function dated(input: WriteInput, explanation: ConflictExplanation): ConflictExp
 }
 
 /**
- * Whether a record has ended. A head from an older release may not say when the key got its value,
+ * Whether a record has ended. A stored head may not say when the key got its value,
  * so the key may have been deleted just before it was written.
  * @param head that of the record's key, as a reader sees it now
  * @param horizon one retention ago

@@ -7,7 +7,7 @@ import {
   INITIAL_USER,
   ROLES_MAX,
   ROOT,
-  RULES_BEFORE_USERS,
+  INITIAL_RULES,
   USERS_MAX,
   type AccessChange,
   type AccessRules,
@@ -38,7 +38,7 @@ export function changeAccess(
     if (rules !== undefined) return replyOf(rules)
     const { admin, key } = change
     const user: User = { ...INITIAL_USER, name: admin }
-    const first = { ...RULES_BEFORE_USERS, revision: 1, users: [user], tokenKeys: [key] }
+    const first = { ...INITIAL_RULES, revision: 1, users: [user], tokenKeys: [key] }
     return { ...replyOf(first), changes: { access: first } }
   }
   if (rules === undefined) {

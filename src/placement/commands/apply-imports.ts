@@ -38,7 +38,7 @@ export function beginImport(
         `the import "${label}" already exists: ${differences.join(', ')}`,
       )
     }
-    // An older kvctl, which knows no collections, may have begun the import.
+    // The import may have begun without its collections.
     const resumed = withDefinitions(state, known, collections)
     if ('reply' in resumed) return resumed
     return resumed === known

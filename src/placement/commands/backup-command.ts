@@ -1,6 +1,6 @@
 /**
- * The placement commands for backup and restore, and their structural validation. All need cluster
- * version 6 and are idempotent. `at` is the proposer's clock reading.
+ * The placement commands for backup and restore, and their structural validation. All are
+ * idempotent. `at` is the proposer's clock reading.
  */
 import { describeValue } from '../../base/describe-value.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
@@ -40,7 +40,6 @@ export type BackupCommand = { readonly at: Timestamp } & (
       readonly note: string
       readonly asOf: Timestamp
       readonly lastSourceId: number
-      /** Needs cluster version 10. */
       readonly collections?: readonly Definition[]
     } & Omit<KeyspaceSpec, 'name'>)
   | { readonly kind: 'note-import'; readonly id: KeyspaceId; readonly note: string }

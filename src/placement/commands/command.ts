@@ -77,7 +77,7 @@ export type PlacementCommand =
       /** The id that the node already has (initial members, restarted nodes); 0 = allocate one. */
       readonly node: NodeId
       readonly boot: NodeBoot
-      /** Supported cluster versions. Missing from software that predates cluster versions. */
+      /** Supported cluster versions. A stored command without them stands for version 1. */
       readonly speaks?: VersionRange
     } & NodeProfile)
   | {
@@ -104,7 +104,7 @@ export type PlacementCommand =
   | {
       /** Changes the options that are not undefined. The partition rule is immutable. */
       readonly kind: 'alter-keyspace'
-      /** Missing from software before cluster version 6. */
+      /** Stored commands may lack it. */
       readonly at?: Timestamp
       readonly name: string
       /** The id that the named keyspace must have; 0 = any. */

@@ -9,7 +9,7 @@ import { PLACEMENT_SHARD, type KeyspaceId, type NodeId, type ShardId } from '../
 import { FIRST_VERSION, type ClusterVersion } from '../../base/release.ts'
 import { isVoting, type Descriptor } from '../../shard/descriptor.ts'
 import { hasRule } from '../../migrations/placement-commands.ts'
-import { RULES_BEFORE_USERS, type AccessRules } from '../state/access.ts'
+import { INITIAL_RULES, type AccessRules } from '../state/access.ts'
 import type { ProtectedTimestamp } from '../state/protected-timestamps.ts'
 import { DROPPED_KEYSPACES_MAX, type DroppedKeyspace, type Keyspace } from '../state/keyspaces.ts'
 import type { LostShard } from '../state/lost-shards.ts'
@@ -38,7 +38,7 @@ export interface MapDelta {
   readonly placement: Descriptor | undefined
   /** All lost shards; undefined if unchanged. */
   readonly lostShards: readonly LostShard[] | undefined
-  /** Missing if unchanged, and in deltas written by older software. */
+  /** Missing if unchanged, and in the snapshot of a cluster that has never set its version. */
   readonly clusterVersion?: ClusterVersion | undefined
   /** The complete RBAC rules; undefined if unchanged, and in an insecure cluster. */
   readonly access: AccessRules | undefined
@@ -167,15 +167,15 @@ export class ClusterView {
     if (delta.since > this.currentVersion) return false
     if (delta.version <= this.currentVersion) return true
     if (delta.full) this.clear()
-    // Settings stored by an older release lack the newer fields.
+    // A snapshot omits some settings while they have their implied values.
     if (delta.settings !== undefined)
       this.currentSettings = { ...IMPLIED_SETTINGS, ...delta.settings }
     if (delta.holds !== undefined) this.currentProtectedTimestamps = delta.holds
     if (delta.placement !== undefined) this.currentPlacement = delta.placement
     if (delta.lostShards !== undefined) this.loseShards(delta.lostShards)
     if (delta.clusterVersion !== undefined) this.currentClusterVersion = delta.clusterVersion
-    // Access rules stored by an older release may lack fields too.
-    if (delta.access !== undefined) this.currentAccess = { ...RULES_BEFORE_USERS, ...delta.access }
+    // Stored access rules may lack lists too.
+    if (delta.access !== undefined) this.currentAccess = { ...INITIAL_RULES, ...delta.access }
     if (delta.full || delta.nodes.length > 0) this.sortedNodes = undefined
     for (const node of delta.nodes) this.nodesById.set(node.id, node)
     for (const dropped of delta.droppedKeyspaces) this.dropKeyspace(dropped)
@@ -204,8 +204,7 @@ export class ClusterView {
       holds: this.currentProtectedTimestamps,
       placement: this.currentPlacement,
       lostShards: this.currentLostShards,
-      // Omit the field at the first version, so that the bytes equal those of older software that
-      // lacks it.
+      // A snapshot of the first version lacks the field, and must keep its bytes.
       ...(this.currentClusterVersion === FIRST_VERSION
         ? {}
         : { clusterVersion: this.currentClusterVersion }),

@@ -58,7 +58,7 @@ export function snapshotProblem(snapshot: Readonly<Record<string, unknown>>): st
   if (!isCount(appliedIndex)) return 'the applied index is not a non-negative integer'
   if (next !== undefined && !isNumbers(next)) return 'the id counters are not numbers'
   for (const name of ['operators', 'tasks', 'maintenance', 'unheardNodes', 'sealed']) {
-    // Older snapshots contain only `operators`.
+    // Only `operators` is in every stored snapshot.
     const list = name === 'operators' ? snapshot[name] : (snapshot[name] ?? [])
     const problem = listProblem(name, list, () => undefined)
     if (problem !== undefined) return problem

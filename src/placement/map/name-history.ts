@@ -11,7 +11,7 @@ const FORMER_NAMES_MAX = 32
 
 export interface FormerHolder {
   readonly id: KeyspaceId
-  /** Undefined for a keyspace that was dropped before cluster version 8. */
+  /** Undefined if the record of a dropped keyspace lacks it. */
   readonly partition: PartitionRule | undefined
   /** When the keyspace lost the name. */
   readonly until: Timestamp

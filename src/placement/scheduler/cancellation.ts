@@ -30,7 +30,7 @@ export function cancellationReason(
   if (add !== 0 && hosts.indexOf(add) === undefined) return `node ${add} is not accepting replicas`
   if (reason === 'balance' && hosts.isSuccessor(add)) return `node ${add} replaces another node`
   const voters = (descriptor?.replicas ?? []).filter(({ role }) => role === 'voter')
-  // An older placement leader started the operator, or labels or settings have changed since.
+  // Labels or settings may have changed since the operator started.
   const staying = voters.filter(({ replica }) => replica !== remove).map(({ node }) => node)
   // The other voters have left since the operator was created, so the replica needs a successor.
   if (add === 0 && voters.length > 0 && staying.length === 0) return 'no other voter is left'

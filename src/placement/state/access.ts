@@ -103,11 +103,8 @@ export interface AccessRules {
   readonly dropped?: readonly DroppedUser[] | undefined
 }
 
-/**
- * The rules while the cluster version is too old to store users. They contain the initial user, so
- * that an administrator can still raise the version.
- */
-export const RULES_BEFORE_USERS: AccessRules = {
+/** The rules with only the initial user. */
+export const INITIAL_RULES: AccessRules = {
   revision: 0,
   users: [INITIAL_USER],
   roles: [],
@@ -224,17 +221,6 @@ function importProblem(kind: string, list: unknown, max: number): string | undef
     return `an import needs lists of at most ${USERS_MAX} users and ${ROLES_MAX} roles`
   }
   return list.map((each) => accessChangeProblem({ ...each, kind })).find(Boolean)
-}
-
-/** Whether only software that has backups can apply the change. */
-export function needsBackups(change: AccessChange): boolean {
-  if (change.kind === 'add-role') return change.grants.some(isBackupGrant)
-  if (change.kind === 'change-role') return [...change.grant, ...change.revoke].some(isBackupGrant)
-  return change.kind === 'import'
-}
-
-function isBackupGrant({ right }: Grant): boolean {
-  return right === 'backup' || right === 'restore'
 }
 
 function nameProblem(name: unknown): string | undefined {

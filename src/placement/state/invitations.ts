@@ -21,7 +21,7 @@ export interface Invitation {
 
 /** A certificate that is rejected although a trusted CA signed it. */
 export interface RevokedCertificate {
-  /** Hexadecimal, in upper case. Those stored by earlier releases may have leading zeros. */
+  /** Hexadecimal, in upper case. A stored one may have leading zeros. */
   readonly serial: string
   /** See src/security/certificate-id.ts. Missing = this serial number of every CA. */
   readonly fingerprint?: string | undefined

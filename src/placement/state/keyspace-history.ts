@@ -1,6 +1,6 @@
 /**
  * A bounded log of keyspace events, from which a backup learns the keyspaces as they were at any
- * moment since its last run. It is kept from cluster version 6 on, and only by the placement group.
+ * moment since its last run. Only the placement group keeps it.
  *
  * A command carries its proposer's clock reading, and may be committed after a backup has read the
  * log up to a later time. Each read therefore closes its timestamp, and later events are dated

@@ -44,7 +44,7 @@ export interface Keyspace {
   }
   /** Set once a restore has published the keyspace. */
   readonly restored?: true
-  /** Its latest former names, oldest first. Recorded from cluster version 8. */
+  /** Its latest former names, oldest first. */
   readonly formerNames?: readonly { readonly name: string; readonly until: Timestamp }[]
   /** Sorted by prefix; absent if there are none. No prefix starts with another. */
   readonly collections?: readonly Collection[]
@@ -54,7 +54,7 @@ export interface Keyspace {
   readonly rulesVersion?: number
 }
 
-/** The record that remains of a dropped keyspace. It has `partition` from cluster version 8. */
+/** The record that remains of a dropped keyspace. A stored one may lack `partition`. */
 export interface DroppedKeyspace extends Partial<Pick<Keyspace, 'partition' | 'formerNames'>> {
   readonly id: KeyspaceId
   readonly name: string

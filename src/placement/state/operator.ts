@@ -70,7 +70,7 @@ export interface Operator {
   readonly shard: ShardId
   readonly action: OperatorAction
   readonly reason: OperatorReason
-  /** For display: why a shard splits for size or load. From cluster version 13. */
+  /** For display: why a shard splits for size or load. */
   readonly cause?: string
   readonly state: OperatorState
   /** Index into `operatorSteps(action)`; equal to its length once all steps are done. */

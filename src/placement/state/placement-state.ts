@@ -44,7 +44,7 @@ export interface PlacementState {
     operator: number
     hold: number
     task: number
-    /** Absent until the first collection, so that snapshots equal those of older releases. */
+    /** Absent until the first collection. Snapshots must keep their bytes. */
     index?: number
   }
   /** Operators by id, in creation order. */

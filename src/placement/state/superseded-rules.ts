@@ -13,7 +13,7 @@ type Rules = Pick<CollectionSpec, 'merge' | 'superseded'>
 export interface RulesRequest {
   /** Absent = keep the stored rules. */
   readonly merge?: readonly StoredRule[] | undefined
-  /** Whether even a superseded set applies. Absent below cluster version 11, and in a restore. */
+  /** Whether even a superseded set applies. Absent in a restore, and in some stored commands. */
   readonly replaceMerge?: boolean | undefined
   /** From a backup, for a new collection. */
   readonly superseded?: readonly string[] | undefined

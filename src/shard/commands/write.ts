@@ -113,7 +113,6 @@ function finish(
       const outcomes = outcome === 'APPLIED' ? APPLIED_ONCE : [outcome]
       record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes })
       const result = { outcome, timestamp: writeTimestamp, value: evaluated.returned }
-      // An older gateway cannot decode a reply with a context.
       const isWanted = context.needsReplies && context.evaluation.returnsContexts
       if (!isWanted || !revealsVersion(write, outcome)) return { kind: 'written', result }
       const seen = {

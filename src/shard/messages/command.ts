@@ -28,9 +28,9 @@ export type WriteOperation =
       readonly value: Value
       /** Absolute expiry, 0 = never. */
       readonly expiry: Timestamp
-      /** Replaces `expiry`: microseconds from the write's timestamp. Needs cluster version 8. */
+      /** Replaces `expiry`: microseconds from the write's timestamp. */
       readonly ttlMicros?: number
-      /** `expiry` applies only if the key has no value. Needs cluster version 8. */
+      /** `expiry` applies only if the key has no value. */
       readonly keepExpiry?: true
       /** The opaque causal context that the client sent; empty = none. */
       readonly context: Uint8Array
@@ -122,7 +122,7 @@ interface Identified {
    * actor of the write's own dots.
    */
   readonly author: string
-  /** See `RequestFacts`. Gateways set it from cluster version 10 on. */
+  /** See `RequestFacts`. Stored entries may lack it. */
   readonly requestHash?: number | undefined
 }
 
@@ -323,7 +323,7 @@ export interface Batch {
   readonly rangeEpoch: number
   readonly evaluationVersion: number
   readonly limits: Limits
-  /** The stored bytes that a transaction may rewrite, by the leader's `memory`. From version 9. */
+  /** The stored bytes that a transaction may rewrite, by the leader's `memory`. */
   readonly rewriteBytes?: number
   /**
    * The rules of every keyspace that the commands use. A command whose keyspace is missing is

@@ -249,10 +249,7 @@ function readConflict(reader: ByteReader): ConflictRecord {
   return { at, id: readOperationId(reader), ...readDetectedConflict(reader) }
 }
 
-/**
- * Follows a row's context. The last two precede an optional field and another form. They need the
- * cluster versions 10 and 12.
- */
+/** Follows a row's context. The last two precede an optional field and another form. */
 const ROW_FORMS = ['no-value', 'value', 'edited-since', 'pruned-dot'] as const
 
 function writeRow(to: ByteWriter, row: ReadRow): void {

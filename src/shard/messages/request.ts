@@ -54,7 +54,7 @@ export interface ExportRead {
 
 /**
  * A node's part of a scan in key order or of a query: the first rows in [start, end) of all the
- * shards that it can serve. Needs cluster version 9.
+ * shards that it can serve.
  */
 export interface OrderedRead {
   readonly kind: 'ordered'
@@ -78,13 +78,12 @@ export interface OrderedRead {
   readonly query?: IndexQuery | undefined
   /**
    * For a query: the current time, if `at` is earlier. The read gets `SNAPSHOT_TOO_OLD` unless the
-   * shard is unchanged since `at`. Needs cluster version 11.
+   * shard is unchanged since `at`.
    */
   readonly currentAt?: Timestamp | undefined
   /**
    * For a query: read the heads of `ranges` if the index cannot serve `at`, or if they are one
-   * token and that is cheaper. Needs cluster version 12. For a scan: read their keys if there is no
-   * key index. Needs version 13.
+   * token and that is cheaper. For a scan: read their keys if there is no key index.
    */
   readonly mayWalk?: boolean | undefined
   /** With `mayWalk` and one token: the reply may give the number of rows in place of them. */
@@ -96,7 +95,7 @@ export interface ReservedKey extends KeyRef {
   readonly mode: ReservationMode
   /** The reply includes the key's newest row. */
   readonly withRow: boolean
-  /** Reserved in place of the key, whose partition it is in. Needs cluster version 13. */
+  /** Reserved in place of the key, whose partition it is in. */
   readonly range?: LockRange
 }
 
@@ -115,7 +114,7 @@ export interface ReserveRead {
   readonly at: Timestamp
 }
 
-/** Reservations travel as reads, because they are not logged. They need cluster version 7. */
+/** Reservations travel as reads, because they are not logged. */
 export type ReservationRead =
   | ReserveRead
   | { readonly kind: 'renew' | 'release'; readonly id: OperationId; readonly at: Timestamp }
@@ -140,12 +139,12 @@ export type Read =
       readonly anyReplica?: boolean
       /**
        * The rows need to be final only up to this timestamp, not up to `at`, and the reply has
-       * `valid`. Needs cluster version 11.
+       * `valid`.
        */
       readonly minValidUntil?: Timestamp | undefined
       /**
        * With `at` = 0: each value is replaced by its encoded size, as an integer. A row may have
-       * been superseded since the read began. Needs cluster version 13.
+       * been superseded since the read began.
        */
       readonly sizesOnly?: true
       /**
@@ -178,7 +177,7 @@ export type Read =
       readonly limit: number
       readonly maxBytes: number
       readonly keysOnly: boolean
-      /** Descending order; `after` is then an upper bound. Needs cluster version 7. */
+      /** Descending order; `after` is then an upper bound. */
       readonly reverse?: boolean
       /** See `get`. */
       readonly anyReplica?: boolean
@@ -226,7 +225,7 @@ export type Read =
       /** Sequence number of the last response received; 0 = none. */
       readonly received: number
       readonly maxBytes: number
-      /** How often an idle shard advances its resolved timestamp. Needs cluster version 6. */
+      /** How often an idle shard advances its resolved timestamp. */
       readonly progressMs?: number | undefined
     }
   | {
