@@ -275,7 +275,7 @@ export class Garbage {
     this.writer.created(entry, at)
   }
 
-  /** From now on, lists created heads too. Older releases cannot read such lists. */
+  /** From now on, lists created heads too. */
   listAllChanges(): void {
     const { state } = this
     state.listedSince ??= timestamp(Math.max(state.lastTimestamp, state.maxCommitTimestamp))

@@ -25,14 +25,6 @@ export const CHANGE_FEED: MutantGroup = {
       caughtBy: { tests: [SEARCH] },
     },
     {
-      name: 'created-keys-listed-too-early',
-      rule: 'created keys are listed only once every node can read such lists',
-      where: 'src/server/store/replica/kv-replica.ts',
-      find: 'if (listsChanges === true) ',
-      put: '',
-      caughtBy: { tests: [LISTS] },
-    },
-    {
       name: 'lists-trusted-before-listing',
       rule: 'a search that starts before the listing began scans the heads',
       where: 'src/shard/reads/change-lists.ts',

@@ -3,7 +3,6 @@
  * be stale, so every action based on it is validated again by descriptor epochs. In addition to the
  * view, it holds derived structures for the hot paths.
  */
-import { hasFeature } from '../../../base/features.ts'
 import type { KeyspaceId, NodeId, ReplicaId, ShardId } from '../../../base/ids.ts'
 import { KEY_BYTES_MAX } from '../../../base/size-limits.ts'
 import { featuresAt, RELEASE, type Release } from '../../../base/release.ts'
@@ -184,7 +183,6 @@ export class ClusterState implements RequestContext {
       limits: { ...this.limits, keyBytes: KEY_BYTES_MAX },
       evaluationVersion: features.evaluation,
       largeBytes: features.largeBytes,
-      listsChanges: hasFeature(this.view, 'changeIndex'),
       isMigrating: this.isMigrating,
       reservationMaxMs: this.view.settings.reservationMaxMs,
       keyspaces,

@@ -19,8 +19,6 @@ export interface ShardSettings {
    * read such rows.
    */
   readonly largeBytes?: number | undefined
-  /** Whether every node can read garbage lists that name created keys. */
-  readonly listsChanges?: boolean | undefined
   /** How long a transaction can keep a key reserved, in milliseconds. */
   readonly reservationMaxMs: number
   /** Rules of every keyspace, by id. */

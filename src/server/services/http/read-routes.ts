@@ -1,7 +1,6 @@
 /** The routes that read: one key, a page of keys, and the history and conflicts of a key. */
 import { z } from 'zod'
 import { invalid } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { partitionKeyOf, prefixOf } from './collection-prefix.ts'
@@ -129,10 +128,9 @@ function get({
   headers: given,
 }: ApiRequest<GetQuery>): Promise<Reply> {
   const required = ifMatchOf(given)
-  const contextIfMissing = hasFeature(exchange.options.cluster.view, 'documents')
   return exchange.ask(
     'get',
-    { keyspace, key, contextIfMissing, ...readOptionsOf(query) },
+    { keyspace, key, contextIfMissing: true, ...readOptionsOf(query) },
     (response) => {
       const row = response.get!.row!
       const context = opaqueText(row.context)

@@ -503,9 +503,9 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   }
 
   stage(sequence: number, batch: WriteBatch): void {
-    const { largeBytes, listsChanges } = this.environment.conditions.settings
+    const { largeBytes } = this.environment.conditions.settings
     if (largeBytes !== undefined) this.machine.storeLargeFrom(largeBytes)
-    if (listsChanges === true) this.machine.garbage.listAllChanges()
+    this.machine.garbage.listAllChanges()
     const { keyIndex } = this.environment
     this.machine.stage(sequence, batch, keyIndex)
     for (const child of this.unstagedChildren.splice(0)) child.stage(sequence, batch, keyIndex)
