@@ -419,7 +419,6 @@ const QUERY = {
 const aType = fc.constantFrom(null, 'number', 'string', 'boolean', 'time')
 const aQuery = fc.oneof(
   plain(QUERY),
-  plain({ ...QUERY, isLegacy: fc.constant(true) }),
   plain({ ...QUERY, types: fc.array(aType, { minLength: 1, maxLength: 4 }) }),
 )
 
@@ -686,7 +685,6 @@ export const aReadReply = fc.oneof(
     positions: reply.rows.map(({ key }) => `at ${key}`),
   })),
   anOrderedReply.map((reply) => ({ ...reply, isIndexed: false, progress: reply.rows.length / 8 })),
-  anOrderedReply.map((reply) => ({ ...reply, isIndexed: false, progress: 0, hasLegacy: true })),
   plain({ kind: fc.constant('export'), block: someBytes, next: aPosition, readAt: aTimestamp }),
   plain({ kind: fc.constant('rows'), rows: few(aRow), readAt: aTimestamp }),
   plain({

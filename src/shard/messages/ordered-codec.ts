@@ -15,16 +15,10 @@ import type { IndexQuery, IndexShape, ValueBound } from '../../versions/indexes/
 
 type OrderedReply = Extract<ReadReply, { readonly kind: 'ordered' }>
 
-/** Cluster version 9 has the first two forms of a read and of a reply, and version 10 four. */
-const READ_FORMS = [
-  'rows',
-  'keys',
-  'legacy-rows',
-  'legacy-keys',
-  'query-rows',
-  'query-keys',
-] as const
-const REPLY_FORMS = ['not-indexed', 'rows', 'progress', 'positions', 'has-legacy', 'count'] as const
+/** The position of a form is its number on the wire. A retired read is refused. */
+const READ_FORMS = ['rows', 'keys', 'retired', 'retired', 'query-rows', 'query-keys'] as const
+/** Both numbers of `progress` are read, and the first is written. */
+const REPLY_FORMS = ['not-indexed', 'rows', 'progress', 'positions', 'progress', 'count'] as const
 const TYPES = ['none', 'number', 'string', 'boolean', 'time'] as const
 const BOUNDS = ['none', 'exclusive', 'inclusive'] as const
 const REVERSE = 1
@@ -36,8 +30,7 @@ const PROGRESS_UNITS = 1000
 
 export function writeOrderedRead(writer: ByteWriter, read: OrderedRead): void {
   writer.varint(read.keyspace).latin1(read.start).latin1(read.end)
-  const order = read.query?.isLegacy === true ? 'legacy-' : 'query-'
-  const form = `${read.query ? order : ''}${read.keysOnly ? 'keys' : 'rows'}` as const
+  const form = `${read.query ? 'query-' : ''}${read.keysOnly ? 'keys' : 'rows'}` as const
   writer.varint(read.limit).varint(read.maxBytes).u8(READ_FORMS.indexOf(form))
   const flags =
     (read.reverse ? REVERSE : 0) |
@@ -63,6 +56,7 @@ export function readOrderedRead(
     maxBytes: readPositive(reader),
   }
   const form = readMember(reader, READ_FORMS, 'form of an ordered read')
+  if (form === 'retired') throw new MalformedBytes('a query of a retired index format')
   return {
     kind: 'ordered',
     at,
@@ -72,7 +66,7 @@ export function readOrderedRead(
     ...readFlagged(reader),
     ranges: readTokenRanges(reader),
     shards: readList(reader, (from) => shardId(from.varint())),
-    ...(form.includes('-') && { query: readQuery(reader, form.startsWith('legacy')) }),
+    ...(form.startsWith('query') && { query: readQuery(reader) }),
   }
 }
 
@@ -96,10 +90,10 @@ function writeQuery(writer: ByteWriter, query: IndexQuery): void {
   writeBound(writer, query.lower)
   writeBound(writer, query.upper)
   writer.latin1(query.startsWith ?? '').latin1(query.after ?? '')
-  if (query.isLegacy !== true) writeFieldTypes(writer, query.types)
+  writeFieldTypes(writer, query.types)
 }
 
-function readQuery(reader: ByteReader, isLegacy: boolean): IndexQuery {
+function readQuery(reader: ByteReader): IndexQuery {
   return {
     prefix: readKey(reader),
     fields: readList(reader, (from) => from.utf8()),
@@ -108,7 +102,7 @@ function readQuery(reader: ByteReader, isLegacy: boolean): IndexQuery {
     upper: readBound(reader),
     startsWith: reader.latin1() || undefined,
     after: readKey(reader) || undefined,
-    ...(isLegacy ? { isLegacy } : readFieldTypes(reader)),
+    ...readFieldTypes(reader),
   }
 }
 
@@ -137,8 +131,7 @@ export function writeOrderedReply(writer: ByteWriter, reply: OrderedReply): void
   const form = formOf(reply)
   writer.u8(REPLY_FORMS.indexOf(form)).latin1(reply.completeTo ?? '')
   writeTokenRanges(writer, reply.covered)
-  if (form === 'progress' || form === 'has-legacy')
-    writer.varint(Math.round(reply.progress! * PROGRESS_UNITS))
+  if (form === 'progress') writer.varint(Math.round(reply.progress! * PROGRESS_UNITS))
   if (form === 'positions' || form === 'count')
     for (const position of reply.positions!) writer.latin1(position)
   if (form === 'count') writer.varint(reply.omitted!)
@@ -148,13 +141,11 @@ function formOf({
   isIndexed,
   positions,
   progress,
-  hasLegacy,
   omitted,
 }: OrderedReply): (typeof REPLY_FORMS)[number] {
   if (omitted !== undefined) return 'count'
   if (isIndexed) return positions === undefined ? 'rows' : 'positions'
-  if (progress === undefined) return 'not-indexed'
-  return hasLegacy === true ? 'has-legacy' : 'progress'
+  return progress === undefined ? 'not-indexed' : 'progress'
 }
 
 export function readOrderedReply(
@@ -169,14 +160,10 @@ export function readOrderedReply(
   if (form === 'positions') return { ...reply, positions: rows.map(() => readKey(reader)) }
   if (form === 'count')
     return { ...reply, positions: rows.map(() => readKey(reader)), omitted: reader.varint() }
-  if (form !== 'progress' && form !== 'has-legacy') return reply
+  if (form !== 'progress') return reply
   const units = reader.varint()
   if (units > PROGRESS_UNITS) throw new MalformedBytes('a build is more than complete')
-  return {
-    ...reply,
-    progress: units / PROGRESS_UNITS,
-    ...(form === 'has-legacy' && { hasLegacy: true }),
-  }
+  return { ...reply, progress: units / PROGRESS_UNITS }
 }
 
 /** Writes the gap before each range and its length, so that only ascending lists exist. */

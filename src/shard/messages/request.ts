@@ -322,8 +322,6 @@ export type ReadReply =
       readonly omitted?: number | undefined
       /** For a query that is not `isIndexed`: the fraction of the index that is built. */
       readonly progress?: number | undefined
-      /** With `progress`: the node can serve the query in the legacy format meanwhile. */
-      readonly hasLegacy?: boolean | undefined
     }
   /** `changed` is a key that has changed since it was read, or undefined if none has. */
   | { readonly kind: 'confirmed'; readonly changed: Key | undefined; readonly readAt: Timestamp }

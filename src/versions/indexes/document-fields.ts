@@ -30,20 +30,17 @@ export function pathsOf(pointers: readonly string[]): FieldPath[] {
  * Passes the text of each value at `path` to `test`, until that returns true. There is at least
  * one: what is missing is null, and so is a `*` that matches nothing. For `*`, a scalar is
  * like an array with that one element.
- * @param isLegacy `*` matches nothing in a scalar
  */
 export function someValueAt(
   document: string,
   path: FieldPath,
   test: (text: string) => boolean,
-  isLegacy = false,
 ): boolean {
   const visit = (start: number, depth: number): boolean => {
     if (depth === path.length) return test(document.slice(start, endOfValue(document, start)))
     const step = path[depth]!
     const isObject = document.charCodeAt(start) === OPEN_OBJECT
-    if (step === WILDCARD && !isLegacy && !isOpening(document.charCodeAt(start)))
-      return visit(start, depth + 1)
+    if (step === WILDCARD && !isOpening(document.charCodeAt(start))) return visit(start, depth + 1)
     if (!hasChildren(document, start)) return test(MISSING)
     for (let at = start + 1, index = 0; at < document.length; index++) {
       const valueStart = isObject ? endOfString(document, at) + 1 : at

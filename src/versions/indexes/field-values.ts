@@ -13,9 +13,9 @@ import { escapeBytes, escapeKey } from '../../base/escape-key.ts'
 import { endOfValue } from './document-fields.ts'
 
 /** Objects, and strings outside a `string` field, sort by this many bytes. */
-export const SORTED_BYTES = 256
+const SORTED_BYTES = 256
 
-export const TAG = {
+const TAG = {
   null: '\x01',
   false: '\x02',
   true: '\x03',
@@ -48,7 +48,7 @@ export type ValueType = keyof typeof TYPE_RANGES
 const VALUE_TYPES = Object.keys(TYPE_RANGES) as ValueType[]
 /** An integer literal with up to this many characters is exactly a double. */
 const EXACT_LENGTH = 15
-export const REMAINDER_BIAS = 0x8000
+const REMAINDER_BIAS = 0x8000
 const INSTANT_BIAS = 1n << 79n
 /** The bytes of a number or an instant, after its tag. */
 const FIXED_BYTES = 10
@@ -116,7 +116,7 @@ export function endOfEncoding(bytes: string, start: number): number {
 }
 
 /** What rounding to a double takes from a 64-bit integer; 0 for any other number. */
-export function remainderOf(text: string): number {
+function remainderOf(text: string): number {
   const integer = text.length > EXACT_LENGTH ? integerOf(text) : undefined
   return integer === undefined ? 0 : Number(integer - BigInt(Number(text)))
 }

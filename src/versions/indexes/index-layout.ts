@@ -8,8 +8,7 @@ import type { Value } from '../value.ts'
 import type { IndexShape } from './types.ts'
 import { pathsOf, someValueAt, WILDCARD, type FieldPath } from './document-fields.ts'
 import { encodeField, endOfEncoding, sortedBytesOf } from './field-values.ts'
-import { encodeLegacyField, legacyRowsOf } from './legacy-format.ts'
-import { BUCKETS, OVERFLOW, overflowRowsOf } from './overflow-rows.ts'
+import { BUCKETS, overflowRowsOf } from './overflow-rows.ts'
 
 /** A row holds this many bytes of its fields. One more byte marks it as truncated. */
 export const ROW_FIELD_BYTES = 1024
@@ -21,16 +20,14 @@ const NO_ROWS: readonly string[] = []
 
 export class IndexLayout {
   readonly paths: readonly FieldPath[]
-  readonly isLegacy: boolean
   /** The field with `*`; -1 if there is none. */
   private readonly starred: number
   private readonly types: IndexShape['types']
 
-  constructor({ fields, types, isLegacy = false }: IndexShape) {
+  constructor({ fields, types }: IndexShape) {
     this.paths = pathsOf(fields)
     this.starred = this.paths.findIndex((path) => path.includes(WILDCARD))
     this.types = types
-    this.isLegacy = isLegacy
   }
 
   /** The encoding by which a value of this field is compared with those of a filter. */
@@ -41,7 +38,7 @@ export class IndexLayout {
   /** The encoding by which a value of this field sorts. */
   sorted(text: string, field: number): string {
     const type = this.types?.[field]
-    return this.isLegacy ? encodeLegacyField(text) : encodeField(text, type, sortedBytesOf(type))
+    return encodeField(text, type, sortedBytesOf(type))
   }
 
   /** How the positions start whose first fields have these values. */
@@ -52,7 +49,6 @@ export class IndexLayout {
   /** The encoded fields of each row. Only documents have rows. */
   rowsOf(key: Key, value: Value | undefined): readonly string[] {
     if (value?.type !== 'json') return NO_ROWS
-    if (this.isLegacy) return legacyRowsOf(this.paths, value.value)
     const { starred } = this
     const elements = new Set<string>()
     let [before, after] = ['', '']
@@ -81,7 +77,6 @@ export class IndexLayout {
 
   /** The overflow row of a document that has only these values in its first fields. */
   overflowRowOf(values: readonly string[]): string {
-    if (this.isLegacy) return OVERFLOW
     return overflowRowsOf('', [this.leading(values.slice(0, this.starred + 1))])[0]!
   }
 
@@ -90,7 +85,7 @@ export class IndexLayout {
    * has the whole position.
    */
   truncatedPartOf(position: string): string | undefined {
-    if (this.isLegacy || position.length <= ROW_FIELD_BYTES) return undefined
+    if (position.length <= ROW_FIELD_BYTES) return undefined
     const part = position.slice(0, ROW_FIELD_BYTES)
     const end = this.paths.reduce((start) => endOfEncoding(part, start), 0)
     return end === Infinity ? part : undefined

@@ -18,7 +18,6 @@ import {
   TYPE_RANGES,
 } from './field-values.ts'
 import { IndexLayout } from './index-layout.ts'
-import { orderedPartOf, startsWithShared } from './legacy-format.ts'
 import { hasHashOf, OVERFLOW } from './overflow-rows.ts'
 
 export function positionOf(fields: string, key: Key): Key {
@@ -68,8 +67,7 @@ export class QueryFilter {
 
   /** Whether this is an overflow row or a truncated one, and its document may match. */
   needsDocument(fields: string): boolean {
-    if (fields.startsWith(OVERFLOW))
-      return this.layout.isLegacy || hasHashOf(fields, this.overflowRow)
+    if (fields.startsWith(OVERFLOW)) return hasHashOf(fields, this.overflowRow)
     const part = this.layout.truncatedPartOf(fields)
     return part !== undefined && part >= this.rowStart && part < this.rowEnd
   }
@@ -103,21 +101,6 @@ export class QueryFilter {
   }
 }
 
-/**
- * The same query of an index without types, in the legacy format or in the current one. Returns
- * undefined if its `after` has no equivalent there.
- */
-export function inFormat(query: IndexQuery, isLegacy: boolean): IndexQuery | undefined {
-  const { fields, equals, after } = query
-  const converted = { ...query, isLegacy }
-  if (after === undefined || isLegacy === (query.isLegacy ?? false)) return converted
-  const leading = new IndexLayout(query).leading(equals)
-  const rest = after.slice(leading.length)
-  if (!after.startsWith(leading) || !startsWithShared(rest, fields.length - equals.length))
-    return undefined
-  return { ...converted, after: (new IndexLayout(converted).leading(equals) + rest) as Key }
-}
-
 /** Half-open. */
 type Range = readonly [string, string]
 
@@ -133,8 +116,6 @@ function sortedRange(query: IndexQuery, layout: IndexLayout): Range {
   const field = query.equals.length
   const bytesMax = sortedBytesOf(query.types?.[field])
   return fieldRange(query, bytesMax, ({ value, inclusive }) => {
-    const part = layout.isLegacy ? orderedPartOf(value) : undefined
-    if (part !== undefined) return { value: part, inclusive: true }
     // Values on both sides of a bound may share its first bytes.
     return { value: layout.sorted(value, field), inclusive: inclusive || value.length >= bytesMax }
   })

@@ -12,8 +12,6 @@ export interface IndexShape {
   /** JSON Pointers. */
   readonly fields: readonly string[]
   readonly types?: IndexSpec['types'] | undefined
-  /** The format of release 0.10.0, which has no types. The other one needs cluster version 11. */
-  readonly isLegacy?: boolean | undefined
 }
 
 /**

@@ -70,6 +70,14 @@ export const FIELD_INDEXES: MutantGroup = {
       caughtBy: COST,
     },
     {
+      name: 'retired-index-kept',
+      rule: 'an index whose rows have a retired format is built again',
+      where: 'src/server/common/indexes/field-index.ts',
+      find: 'isRetired || reader.bool()',
+      put: '!isRetired && reader.bool()',
+      caughtBy: { tests: ['test/server/common/indexes/field-upkeep.test.ts'] },
+    },
+    {
       name: 'integers-indexed-as-doubles',
       rule: 'integers and doubles compare exactly',
       where: 'src/versions/indexes/field-values.ts',

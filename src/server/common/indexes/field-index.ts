@@ -28,14 +28,8 @@ export interface IndexDefinition extends IndexShape {
   readonly prefix: Key
 }
 
-export function identityOf({
-  keyspace,
-  prefix,
-  fields,
-  types,
-  isLegacy = false,
-}: IndexDefinition): string {
-  return JSON.stringify([keyspace, prefix, fields, fields.map((_, at) => types?.[at]), isLegacy])
+export function identityOf({ keyspace, prefix, fields, types }: IndexDefinition): string {
+  return JSON.stringify([keyspace, prefix, fields, fields.map((_, at) => types?.[at])])
 }
 
 export class FieldIndex extends LocalIndex implements QueriedIndex {
@@ -60,10 +54,10 @@ export class FieldIndex extends LocalIndex implements QueriedIndex {
     build: BuildProgress | undefined,
   ) {
     super()
-    const { keyspace, prefix, fields, isLegacy } = definition
+    const { keyspace, prefix, fields } = definition
     this.table = new IndexTable(number)
     this.keyspace = keyspace
-    this.name = `${isLegacy ? 'legacy ' : ''}index of ${quoted(keyText(prefix))} by ${fields.map((each) => quoted(each)).join(', ')}`
+    this.name = `index of ${quoted(keyText(prefix))} by ${fields.map((each) => quoted(each)).join(', ')}`
     this.definition = definition
     this.number = number
     this.since = since
@@ -76,34 +70,28 @@ export class FieldIndex extends LocalIndex implements QueriedIndex {
     const reader = new ByteReader(state)
     const number = reader.varint()
     const since = reader.varint()
-    const isDropped = reader.bool()
+    reader.bool() // Unused.
     const definition = {
       keyspace: readKeyspace(reader),
       prefix: readKey(reader),
       fields: readList(reader, (from) => from.utf8()),
     }
     const progress = readProgress(reader)
-    const isLegacy = reader.remaining === 0
-    const shape = isLegacy ? { isLegacy } : readFieldTypes(reader)
-    const index = new FieldIndex(number, { ...definition, ...shape }, since, progress)
-    index.isDropped = isLegacy ? isDropped : reader.bool()
+    // The rows of an index whose state ends here have a retired format, so it is built again.
+    const isRetired = reader.remaining === 0
+    const types = isRetired ? {} : readFieldTypes(reader)
+    const index = new FieldIndex(number, { ...definition, ...types }, since, progress)
+    index.isDropped = isRetired || reader.bool()
     return index
   }
 
-  /**
-   * Release 0.10.0 reads the row up to the progress. It must take an index of the new format for
-   * dropped, so that after a rollback it deletes the rows instead of letting them go stale.
-   */
   putState(batch: WriteBatch, progress: BuildProgress | undefined): void {
-    const { keyspace, prefix, fields, types, isLegacy = false } = this.definition
-    const writer = new ByteWriter().varint(this.number).varint(this.since)
-    writer.bool(this.isDropped || !isLegacy)
+    const { keyspace, prefix, fields, types } = this.definition
+    const writer = new ByteWriter().varint(this.number).varint(this.since).bool(true)
     writeList(writer.varint(keyspace).latin1(prefix), fields, (to, field) => to.utf8(field))
     writeProgress(writer, progress)
-    if (!isLegacy) {
-      writeFieldTypes(writer, types)
-      writer.bool(this.isDropped)
-    }
+    writeFieldTypes(writer, types)
+    writer.bool(this.isDropped)
     batch.put(fieldIndexStateKey(this.number), writer.finish())
   }
 
@@ -122,7 +110,7 @@ export class FieldIndex extends LocalIndex implements QueriedIndex {
   fieldsOf(key: Key, head: Version | undefined): HeadFields {
     const rows = this.layout.rowsOf(key, head?.value)
     if (rows[0]?.startsWith(OVERFLOW) === true) this.mayOverflow = true
-    return { rows, expiry: head === undefined || this.layout.isLegacy ? NO_EXPIRY : head.expiry }
+    return { rows, expiry: head?.expiry ?? NO_EXPIRY }
   }
 
   /** A pointer is not joined while its snapshot is arriving. The large row then adds the rows. */

@@ -5,8 +5,6 @@
  * The engine's state row must never claim more than is true, whichever batch is the last to survive
  * a crash. An index is therefore maintained from after its row is written until after that row says
  * that it is dropped.
- *
- * During an upgrade from release 0.10.0, a definition has a second index in the legacy format.
  */
 import { collectionOfKey } from '../../../model/collections.ts'
 import type { Key, KeyspaceId } from '../../../base/ids.ts'
@@ -41,8 +39,6 @@ export class FieldIndexes {
   /** The same for each keyspace, sorted by prefix. */
   private readonly prefixes = new Map<KeyspaceId, IndexedPrefix[]>()
   private definitions: readonly IndexDefinition[] = []
-  /** What becomes of their indexes in the legacy format. */
-  private legacy: 'build' | 'keep' | 'drop' = 'keep'
   private isApplied = true
   /** The version of the cluster map that has the definitions. */
   private mapVersion = 0
@@ -89,23 +85,9 @@ export class FieldIndexes {
     return this.indexes.get(identityOf(definition))
   }
 
-  /** Whether the index is complete in the legacy format. */
-  hasLegacy(definition: IndexDefinition): boolean {
-    return this.find(legacyOf(definition))?.serves(definition.keyspace) === true
-  }
-
-  /** Whether there are indexes in the legacy format, and their replacements are complete. */
-  get hasReplacedLegacy(): boolean {
-    const legacy = this.all().filter(({ definition }) => definition.isLegacy)
-    const isReplaced = ({ definition, keyspace }: FieldIndex): boolean =>
-      this.find({ ...definition, isLegacy: false })?.serves(keyspace) === true
-    return legacy.length > 0 && legacy.every(isReplaced)
-  }
-
-  /** Whether the index is complete in a format that queries can use. */
+  /** Whether the index is complete. */
   canServe(definition: IndexDefinition): boolean {
-    if (this.hasLegacy(definition)) return true
-    return this.legacy !== 'build' && this.find(definition)?.serves(definition.keyspace) === true
+    return this.find(definition)?.serves(definition.keyspace) === true
   }
 
   /** The indexes that list this key. */
@@ -119,19 +101,10 @@ export class FieldIndexes {
     for (const index of this.of(keyspace, key)) index.putRowsOf(batch, head)
   }
 
-  /**
-   * Sets the indexes that the node should have. The prefixes of a keyspace must not nest.
-   * @param needsLegacy whether the cluster version allows only queries in the legacy format
-   */
-  define(definitions: readonly IndexDefinition[], mapVersion: number, needsLegacy = false): void {
+  /** Sets the indexes that the node should have. The prefixes of a keyspace must not nest. */
+  define(definitions: readonly IndexDefinition[], mapVersion: number): void {
     this.definitions = definitions
     this.mapVersion = mapVersion
-    this.legacy = needsLegacy ? 'build' : 'keep'
-    this.isApplied = false
-  }
-
-  dropLegacy(): void {
-    this.legacy = 'drop'
     this.isApplied = false
   }
 
@@ -142,10 +115,7 @@ export class FieldIndexes {
   /** Drops and adds indexes as `define` asked. No build step may be in progress. */
   async applyChanges(): Promise<void> {
     const { definitions, mapVersion } = this
-    const legacy = definitions
-      .map(legacyOf)
-      .filter((each) => (this.legacy === 'keep' ? this.find(each) : this.legacy === 'build'))
-    const wanted = new Map([...legacy, ...definitions].map((each) => [identityOf(each), each]))
+    const wanted = new Map(definitions.map((each) => [identityOf(each), each]))
     this.isApplied = true
     // After a restart, the map may be older than the engine's definitions for a while.
     if (this.all().some(({ since }) => since > mapVersion)) return
@@ -201,8 +171,4 @@ export class FieldIndexes {
     for (const prefixes of this.prefixes.values())
       prefixes.sort((a, b) => (a.prefix < b.prefix ? -1 : 1))
   }
-}
-
-function legacyOf(definition: IndexDefinition): IndexDefinition {
-  return { ...definition, isLegacy: true }
 }

@@ -4,7 +4,6 @@
  * checks verify the indexes.
  */
 import { hasCode, RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { PLACEMENT_SHARD, type KeyspaceId } from '../../../base/ids.ts'
 import type { ReplicaAlarm } from '../../../net/peer/check-codec.ts'
 import type { Keyspace } from '../../../placement/state/keyspaces.ts'
@@ -18,7 +17,6 @@ import type { LocalIndex } from '../../common/indexes/local-index.ts'
 import { sweepIndex, type RowOwner } from '../../common/indexes/sweeper.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Store } from '../lifecycle/store.ts'
-import { LegacyIndexes } from './legacy-indexes.ts'
 
 /** The build pauses below this multiple of `diskReserve`, before the node would reject writes. */
 const RESERVE_FACTOR = 1.5
@@ -40,7 +38,6 @@ export class IndexWorker {
   private readonly store: IndexedStore
   private readonly driver: Pick<RaftDriver, 'markDirty' | 'pump'>
   private readonly builder: IndexBuilder
-  private readonly legacy: LegacyIndexes
   private isRunning = false
   private isClosed = false
   /** The index's `staleMarks` at the start of the last sweep. */
@@ -63,15 +60,10 @@ export class IndexWorker {
       isDiskShort: () => this.isDiskShort(),
       pace: (heads) => this.unlessClosed(pacer.pace('indexBuild', heads)),
     })
-    this.legacy = new LegacyIndexes(context)
-    let needsLegacy = false
     cluster.onChange(({ full, keyspaces, droppedKeyspaces }) => {
-      const neededLegacy = needsLegacy
-      needsLegacy = !hasFeature(cluster.view, 'typedIndexes')
-      if (!full && needsLegacy === neededLegacy && keyspaces.length + droppedKeyspaces.length === 0)
-        return
+      if (!full && keyspaces.length + droppedKeyspaces.length === 0) return
       const definitions = cluster.view.allKeyspaces().flatMap(definitionsOf)
-      keyIndex.fields.define(definitions, cluster.view.version, needsLegacy)
+      keyIndex.fields.define(definitions, cluster.view.version)
       if (definitions.length > 0) this.tick()
     })
   }
@@ -79,7 +71,6 @@ export class IndexWorker {
   /** Starts the job that is due, if none is running. */
   tick(): void {
     if (this.isRunning || this.isClosed) return
-    this.legacy.tick()
     const job = this.nextJob()
     if (job === undefined) return
     this.isRunning = true

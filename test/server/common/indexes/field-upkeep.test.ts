@@ -32,6 +32,32 @@ describe('a complete field index', () => {
   })
 })
 
+describe('a field index whose stored state has no types', () => {
+  it('loses its rows at startup, and is built again', async () => {
+    const rig = await IndexedData.started(ONE_SHARD)
+    const host = rig.cluster.node(1)
+    await rig.built('byState')
+    await rig.put(keysFrom('issue:', 20), issueOf)
+    await rig.written()
+    const { table, number } = rig.indexOn(host, 'byState')!
+    const rowsIn = (bounds: typeof FIELD_ROWS) =>
+      rig.data.run(host.directory.engine.iterate(bounds))
+    const { key, value } = (await rowsIn(FIELD_INDEX_STATES))[0]!
+    // It ends with an empty list of types and the flag of a drop. The third byte is that flag here.
+    const retired = Buffer.from(value.subarray(0, -2)).fill(0, 2, 3)
+    assert.deepEqual([value[2], ...value.subarray(-2)], [1, 0, 0])
+    await rig.data.run(host.directory.engine.write(new WriteBatch().put(key, retired)))
+    await rig.data.run(host.directory.engine.flush())
+    await rig.cluster.install(1, RELEASE)
+    await rig.written()
+    const rebuilt = rig.indexOn(host, 'byState')!
+    assert.deepEqual([rebuilt.number, rebuilt.build], [number + 1, undefined])
+    assert.deepEqual(await rowsIn(table.bounds), [])
+    assert.equal((await rowsIn(rebuilt.table.bounds)).length, 20)
+    assert.equal((await rowsIn(FIELD_INDEX_STATES)).length, 1)
+  })
+})
+
 describe('a dropped field index', () => {
   it('loses its rows and its state, and costs later writes nothing', async () => {
     const rig = await IndexedData.started(ONE_SHARD)

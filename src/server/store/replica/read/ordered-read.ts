@@ -94,14 +94,8 @@ export function serveOrdered(
     })
     const covered = joinRanges(shards.flatMap(({ ranges }) => ranges))
     const reply = { kind: 'ordered', readAt: read.at, covered } as const
-    const buildState = () => {
-      const progress = index?.progress(local.replicas())
-      const hasLegacy =
-        query && !query.isLegacy && keyIndex.fields.hasLegacy({ keyspace, ...query })
-      return hasLegacy ? { progress: progress ?? 0, hasLegacy } : index && { progress }
-    }
     const respond = (page: OrderedPage | undefined): void => {
-      const progress = page === undefined && buildState()
+      const progress = page === undefined && index && { progress: index.progress(local.replicas()) }
       const found = { isIndexed: page !== undefined, ...(page ?? NO_ROWS), ...progress }
       call.onReadOutcome({ kind: 'read', reply: { ...reply, ...found } })
     }
