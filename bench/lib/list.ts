@@ -22,6 +22,7 @@ export const FOLDERS = {
         10,
         'puts and gets beside etcd, with several times more data than memory and page cache',
       ],
+      interfaces: [8, 'kvctl, Python, unary gRPC and HTTP beside etcd, or beside another build'],
       priority: [
         15,
         'latency of small puts beside scans, gets and uploads, and their rates, beside etcd',

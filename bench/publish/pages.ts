@@ -12,6 +12,7 @@ const PAGE_OF_BLOCK = {
   priority: 'docs/performance.md',
   transfers: 'docs/performance.md',
   'round-trips': 'docs/performance.md',
+  interfaces: 'docs/performance.md',
   ycsb: 'docs/performance.md',
   cost: 'docs/performance.md',
   disk: 'docs/performance.md',

@@ -14,6 +14,8 @@ const { root } = protobuf.parse(`
 const [Txn, Range, Rows] = ['Txn', 'Range', 'Rows'].map((name) => root.lookupType(name))
 /** etcd's default limit. */
 const TXN_OPERATIONS = 128
+/** A third of etcd's default limit on a request. */
+const TXN_BYTES = 2 ** 19
 
 export interface EtcdPages {
   /** Returns the number of rows. */
@@ -28,28 +30,41 @@ export async function startEtcdPages(
 ): Promise<EtcdPages | undefined> {
   const etcd = await startEtcd()
   if (etcd === undefined) return undefined
-  const txns = await GrpcUnary.connect(etcd.leader, '/etcdserverpb.KV/Txn')
+  await putAll(
+    etcd.leader,
+    keys.map((key) => ({ key, value })),
+  )
   const ranges = await GrpcUnary.connect(etcd.leader, '/etcdserverpb.KV/Range')
-  for (let at = 0; at < keys.length; at += TXN_OPERATIONS) {
-    const success = keys.slice(at, at + TXN_OPERATIONS).map((key) => ({ put: { key, value } }))
-    await call(txns, Txn!.encode({ success }).finish())
-  }
   return {
     page: async (key, end, limit) => {
       const response = await call(ranges, Range!.encode({ key, end, limit }).finish())
       return (Rows!.decode(response) as unknown as { rows: unknown[] }).rows.length
     },
     stop: () => {
-      for (const method of [txns, ranges]) method.close()
+      ranges.close()
       return etcd.stop()
     },
   }
 }
 
+/** Writes rows whose values have one size, in as few transactions as etcd allows. */
+export async function putAll(
+  address: string,
+  rows: readonly { readonly key: string; readonly value: string }[],
+): Promise<void> {
+  const txns = await GrpcUnary.connect(address, '/etcdserverpb.KV/Txn')
+  const perTxn = Math.min(TXN_OPERATIONS, Math.ceil(TXN_BYTES / rows[0]!.value.length))
+  for (let at = 0; at < rows.length; at += perTxn) {
+    const success = rows.slice(at, at + perTxn).map((put) => ({ put }))
+    await call(txns, Txn!.encode({ success }).finish())
+  }
+  txns.close()
+}
+
 export function call(method: GrpcUnary, request: Uint8Array): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     method.call(request, (message) => {
-      if (message === undefined) reject(new Error('etcd rejected the request'))
+      if (message === undefined) reject(new Error('the server rejected the request'))
       else resolve(message)
     })
   })

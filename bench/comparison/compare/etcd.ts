@@ -24,7 +24,7 @@ const { root } = protobuf.parse(`
   message Request { Put put = 2; }
   message Txn { repeated Request success = 2; }
 `)
-const [Put, Range, Txn] = ['Put', 'Range', 'Txn'].map((name) => root.lookupType(name))
+export const [Put, Range, Txn] = ['Put', 'Range', 'Txn'].map((name) => root.lookupType(name))
 
 /** The method of `KV` that each workload calls. */
 const METHODS = { put: 'Put', get: 'Range', rmw: 'Txn', transfer: 'Txn' } as const

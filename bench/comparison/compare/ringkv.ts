@@ -26,6 +26,7 @@ import { sum } from '../../lib/statistics.ts'
 export interface RingKvSystem extends LoadableSystem {
   readonly leaders: () => Promise<readonly number[]>
   readonly endpoints: readonly string[]
+  readonly apiPorts: readonly number[]
   readonly kv: RingKvClient
   readonly admin: AdminClient
   /** Returns the total number of entries in all Raft logs so far. */
@@ -186,6 +187,7 @@ export async function startRingKv(
       await cluster.revive()
     },
     endpoints: cluster.endpoints,
+    apiPorts: cluster.apiPorts,
     kv: shared,
     admin,
     leaders: async () => {
