@@ -130,7 +130,6 @@ export interface PeerHeartbeat {
   /** Boot id of the sender's process. */
   readonly bootId: string
   readonly healthFlags: HealthFlags
-  /** Absent if the sender runs an older release. */
   readonly latencies?: Latencies | undefined
   readonly heartbeats: HeartbeatColumns
   readonly heartbeatResponses: HeartbeatColumns
