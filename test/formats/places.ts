@@ -14,17 +14,17 @@ export const TYPED_PLACE_INDEXES = {
   byName: [{ path: '/name', type: 'string' }],
 } as const
 /** More than a node would walk instead of reading an index. */
-export const PLACES = 2100
+const PLACES = 2100
 const BATCH = 300
 const HOUR_MS = 3_600_000
 
 /** The keys of the ranks in [from, to). They do not sort by rank. */
-export function placeKeys(from = 0, to = PLACES): string[] {
+function placeKeys(from = 0, to = PLACES): string[] {
   return Array.from({ length: to - from }, (_, at) => `place:${from + at}`)
 }
 
 /** All fields but `tags` ascend with the rank. */
-export function placeOf(rank: number): Sdk.JsonObject {
+function placeOf(rank: number): Sdk.JsonObject {
   const offset = (rank % 2) * 9
   return {
     rank,
@@ -48,7 +48,7 @@ export async function writePlaces(kv: Client): Promise<void> {
   }
 }
 
-export async function findPlaces(kv: Client, index: string, filter: Sdk.QueryFilter) {
+async function findPlaces(kv: Client, index: string, filter: Sdk.QueryFilter) {
   const keys: string[] = []
   for await (const { key } of kv.queryAll('places', index, filter)) keys.push(key)
   return keys

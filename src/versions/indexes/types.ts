@@ -16,7 +16,7 @@ export interface IndexShape {
 
 /**
  * The part of a collection's index that a query reads. Values are canonical JSON text, in the form
- * of a stored document. Needs cluster version 10.
+ * of a stored document.
  *
  * A _position_ is a document's place in that part. The gateway compares positions bytewise, so
  * all nodes must compute the same.

@@ -47,7 +47,7 @@ export interface CommandCall {
   readonly rangeEpoch: number
   /**
    * A version of the cluster map in which the request's names mean its keyspaces. Undefined skips
-   * the name fences: the leader made the call itself, or its gateway predates them.
+   * the name fences: the leader made the call itself.
    */
   readonly mapVersion: number | undefined
   /** Monotonic time after which no caller waits for the outcome, in milliseconds. */
