@@ -164,7 +164,7 @@ const LAYERS = {
 }
 
 // The files of src/migrations/ that belong to the server's layer. The others belong to the cores'.
-const SERVER_MIGRATIONS = '^src/migrations/(cluster|directory)\\.ts$'
+const SERVER_MIGRATIONS = '^src/migrations/(cluster|guard)\\.ts$'
 
 // Who may import each file of src/migrations/.
 const MIGRATIONS = {
@@ -188,7 +188,8 @@ const MIGRATIONS = {
   ],
   formats: ['placement/commands/command', 'server/store/placement/placement-row'],
   cluster: ['server/.*'],
-  directory: ['server/.*', 'storage/data-directory'],
+  guard: ['server/process/node-process'],
+  directory: ['storage/data-directory'],
 }
 
 /** The path pattern of a layer. */

@@ -20,6 +20,7 @@ import { type NodeId, nodeId } from '../base/ids.ts'
 import { FIRST_VERSION, rangeProblem, type ClusterVersion, type Release } from '../base/release.ts'
 import { VERSION } from '../base/version.ts'
 import { type Contacts, NO_CONTACTS } from '../base/contacts.ts'
+import { upgradedNodeFile } from '../migrations/directory.ts'
 import { readContacts, writeContacts } from './contacts-file.ts'
 import type { Engine } from './engine.ts'
 import {
@@ -33,17 +34,8 @@ import {
 } from './file-system.ts'
 import type { RaftLog } from './raft-log.ts'
 
-/** The newest format of `node.json`. */
+/** The format of `node.json`. */
 export const DIRECTORY_FORMAT = 3
-/** The format without a cluster version, used while the cluster is at version 1. */
-const FORMAT_WITHOUT_VERSION = 2
-/** Written by RingKV 0.1.0, which took the initial members from the configuration at each start. */
-const FORMAT_WITHOUT_MEMBERS = 1
-const FORMATS: readonly unknown[] = [
-  FORMAT_WITHOUT_MEMBERS,
-  FORMAT_WITHOUT_VERSION,
-  DIRECTORY_FORMAT,
-]
 const IDENTITY_FILE = 'node.json'
 const LOCK_FILE = 'LOCK'
 const RAFT_DIRECTORY = 'raft'
@@ -76,7 +68,7 @@ export interface NodeMembership extends NodeIdentity {
 
 type StoredVersion = Pick<ClusterVersion, 'number' | 'software'>
 
-interface NodeFile {
+export interface NodeFile {
   readonly directoryId: string
   readonly bootCounter: number
   readonly membership: NodeMembership | undefined
@@ -96,6 +88,8 @@ export interface DataDirectoryOptions {
   readonly bootstrap?: BootstrapConfig | undefined
   /** The cluster versions that this software supports. */
   readonly release: Release
+  /** Called before anything is written, with undefined for a new directory. May reject. */
+  readonly checkCluster?: ((stored: NodeFile | undefined) => Promise<void>) | undefined
   /** Generates the random id of a new directory. */
   readonly newDirectoryId: () => string
   /** Written into `LOCK`, for error messages. */
@@ -156,6 +150,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
   checkIdentity(path, stored?.membership, options.expected)
   checkVersion(path, stored?.clusterVersion, options.release)
   await checkSubdirectories(fileSystem, path, stored !== undefined)
+  await options.checkCluster?.(stored)
   if (stored === undefined)
     await withDirectoryErrors(path, () => createSubdirectories(fileSystem, path))
   const engine = await openEngine(options, stored === undefined)
@@ -275,16 +270,17 @@ function parseStored(
   text: string,
   configured: BootstrapConfig | undefined,
 ): NodeFile {
-  let fields: Record<string, unknown> | null = null
+  let parsed: Record<string, unknown> | null = null
   try {
-    fields = JSON.parse(text) as Record<string, unknown> | null
+    parsed = JSON.parse(text) as Record<string, unknown> | null
   } catch {
     // Invalid JSON is reported below, like a literal `null`.
   }
-  if (fields === null)
+  if (parsed === null)
     throw unusable(`${file} does not contain a JSON object: ${RESTORE_OR_REBUILD}`)
+  const fields = upgradedNodeFile(file, parsed, configured)
   const { formatVersion, clusterId, nodeId: id, directoryId, bootCounter } = fields
-  if (!FORMATS.includes(formatVersion)) {
+  if (formatVersion !== DIRECTORY_FORMAT) {
     const { software } = fields
     const writer = typeof software === 'string' ? `RingKV ${software}, which` : 'the version that'
     throw new FatalError(
@@ -304,14 +300,7 @@ function parseStored(
       `${file} lacks clusterId, nodeId, directoryId or bootCounter: ${RESTORE_OR_REBUILD}`,
     )
   }
-  const lacksMembers = formatVersion === FORMAT_WITHOUT_MEMBERS
-  if (lacksMembers && configured === undefined) {
-    throw new FatalError(
-      'bad-configuration',
-      `${file} was written by RingKV 0.1.0: start this node once with the --members and --node-id that it used with that version`,
-    )
-  }
-  const bootstrap = lacksMembers ? configured : (fields['founding'] as BootstrapConfig | undefined)
+  const bootstrap = fields['founding'] as BootstrapConfig | undefined
   const membership = isAssigned ? { clusterId, nodeId: nodeId(id), founding: bootstrap } : undefined
   const clusterVersion = (fields['clusterVersion'] as StoredVersion | undefined) ?? FIRST_VERSION
   return { directoryId, bootCounter, membership, clusterVersion }
@@ -324,15 +313,11 @@ function isPositive(value: unknown): value is number {
 function writeStored(fileSystem: FileSystem, path: string, stored: NodeFile): Promise<void> {
   const { directoryId, bootCounter, membership, clusterVersion } = stored
   const { number, software } = clusterVersion
-  // Keep the old format while the cluster is at version 1, so that the node can be downgraded.
-  const version =
-    number === FIRST_VERSION.number
-      ? { formatVersion: FORMAT_WITHOUT_VERSION }
-      : {
-          formatVersion: DIRECTORY_FORMAT,
-          clusterVersion: { number, software },
-          software: VERSION,
-        }
+  const version = {
+    formatVersion: DIRECTORY_FORMAT,
+    clusterVersion: { number, software },
+    software: VERSION,
+  }
   const fields = { ...version, ...membership, directoryId, bootCounter }
   const content = Buffer.from(`${JSON.stringify(fields, undefined, 2)}\n`)
   return replaceSmallFile(fileSystem, joinPath(path, IDENTITY_FILE), content)

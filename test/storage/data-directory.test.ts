@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { FatalError, type FatalKind } from '../../src/base/errors.ts'
-import { FIRST_VERSION, RELEASE, releaseOf } from '../../src/base/release.ts'
+import { RELEASE, releaseOf } from '../../src/base/release.ts'
+import { VERSION } from '../../src/base/version.ts'
 import { nodeId } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import {
@@ -72,7 +73,9 @@ describe('data directory', () => {
       await directory.close()
     }
     assert.deepEqual(JSON.parse(readFileSync(join(path, 'node.json'), 'utf8')), {
-      formatVersion: 2,
+      formatVersion: 3,
+      clusterVersion: { number: 1, software: '0.1.0' },
+      software: VERSION,
       ...IDENTITY,
       directoryId: 'd1',
       bootCounter: 3,
@@ -148,15 +151,10 @@ describe('data directory', () => {
     await (await open(path, { release: releaseOf(steps) })).close()
   })
 
-  it('stays readable by older software while the cluster is at version 1', async () => {
-    const path = await made()
-    const directory = await open(path)
-    await directory.saveVersion(FIRST_VERSION)
-    await directory.close()
-    const { formatVersion } = JSON.parse(readFileSync(join(path, 'node.json'), 'utf8')) as {
-      formatVersion: number
-    }
-    assert.equal(formatVersion, 2)
+  it('is not touched if the check of its cluster fails', async () => {
+    const checkCluster = () => Promise.reject(new Error('refused'))
+    const openEngine = () => assert.fail('touched')
+    await assert.rejects(open(await made(), { checkCluster, openEngine }), /refused/)
   })
 
   it('is rejected if its identity is invalid', async () => {

@@ -2,6 +2,7 @@
  * One-off calls to a node that is known only by address: for joining, and for peer discovery after
  * addresses have changed.
  */
+import { once } from 'node:events'
 import type { ChannelCredentials, MethodDefinition, ServiceError } from '@grpc/grpc-js'
 import type { Clock } from '../../base/clock.ts'
 import type { Contacts } from '../../base/contacts.ts'
@@ -57,6 +58,25 @@ export async function probeNode(
 ): Promise<void> {
   const message = new wire.SurvivorRequest({ clusterId, to: node, shard: PLACEMENT_SHARD })
   await callOnce(address, INTERNAL_SERVICE.Survivor, message, dialOptions)
+}
+
+/** The first message of a stream on a new connection. Rejects if none arrives in time. */
+export async function firstResponse<Request, Response>(
+  address: string,
+  method: MethodDefinition<Request, Response>,
+  request: Request,
+  { credentials }: DialOptions,
+): Promise<Response> {
+  const client = dial(address, credentials, WINDOW_BYTES)
+  // Cancelling the call emits an error too.
+  const call = client.serverStream(method, request).on('error', () => undefined)
+  try {
+    const signal = AbortSignal.timeout(CALL_TIMEOUT_MS)
+    return ((await once(call, 'data', { signal })) as [Response])[0]
+  } finally {
+    call.cancel()
+    client.close()
+  }
 }
 
 /** Makes one call on a new connection. Rejects with the error from `failureOf`. */

@@ -10,6 +10,7 @@ import {
 } from '@grpc/grpc-js'
 import { messageOf } from '../../base/message-of.ts'
 import { RingKvError } from '../../base/errors.ts'
+import { OLDEST_SERVED } from '../../base/release.ts'
 import { asRingKvError, encodeError, statusOfError } from '../wire/error-codec.ts'
 import { ForwardServer, type ForwardServerOptions } from './forward-server.ts'
 import { decodeContacts, decodeJoin, encodeJoinResponse } from './join-codec.ts'
@@ -98,7 +99,7 @@ function watchMap(call: WatchMapCall, handlers: NodeHandlers): void {
         call.emit('error', { code: status.RESOURCE_EXHAUSTED, details: 'the watcher is too slow' })
         return
       }
-      call.write(toWire(update))
+      call.write({ ...toWire(update), oldestServed: OLDEST_SERVED })
     },
     cancelled.signal,
   )

@@ -19,9 +19,10 @@ import { realClock } from '../../base/real-time.ts'
 import { FatalError } from '../../base/errors.ts'
 import { nodeId } from '../../base/ids.ts'
 import { SeededRandom } from '../../base/random.ts'
-import { RELEASE } from '../../base/release.ts'
+import { OLDEST_SERVED, RELEASE } from '../../base/release.ts'
 import type { Config, NodeConfig } from '../../config/config.ts'
 import { partsOf } from '../../config/memory.ts'
+import { refuseOlderCluster } from '../../migrations/guard.ts'
 import { SERVER_OPTIONS } from '../../net/grpc/channel.ts'
 import { clusterIdInterceptor } from '../../net/grpc/cluster-id.ts'
 import { IsolatingServer } from '../../net/grpc/isolating-server.ts'
@@ -29,11 +30,16 @@ import { monitorConnections } from '../../net/grpc/keepalive.ts'
 import type { NetEvent, NetLog } from '../../net/grpc/net-log.ts'
 import { addHealthAndReflection } from '../../net/grpc/server-extras.ts'
 import { takeInvitation } from '../../net/peer/invitation-client.ts'
-import { requestJoin } from '../../net/peer/join-client.ts'
+import { requestJoin, type DialOptions } from '../../net/peer/join-client.ts'
 import { joinListener } from '../../net/peer/join-listener.ts'
 import { GrpcTransport } from '../../net/peer/grpc-transport.ts'
 import { systemSecrets } from '../../security/secrets.ts'
-import { openDataDirectory, type DataDirectory } from '../../storage/data-directory.ts'
+import { readContacts } from '../../storage/contacts-file.ts'
+import {
+  openDataDirectory,
+  type DataDirectory,
+  type NodeFile,
+} from '../../storage/data-directory.ts'
 import { type FileSystem } from '../../storage/file-system.ts'
 import { nodeFileSystem } from '../../storage/node-files.ts'
 import { RaftLog } from '../../storage/raft-log.ts'
@@ -114,12 +120,22 @@ export async function startNode(
   let security = needsInvitation(initialConfig)
     ? undefined
     : await openTransportSecurity(initialConfig, log, auditLog?.audit)
-  const directory = await openDirectory(initialConfig, fatal, descriptors.plan, fileSystem).catch(
-    (error: unknown) => {
-      security?.close()
-      throw error
-    },
-  )
+  const dialOptions = (): DialOptions => ({
+    clock: systemClock,
+    credentials: security!.dialCredentials,
+  })
+  const check =
+    security && ((stored?: NodeFile) => checkCluster(initialConfig, stored, dialOptions()))
+  const directory = await openDirectory(
+    initialConfig,
+    fatal,
+    descriptors.plan,
+    fileSystem,
+    check,
+  ).catch((error: unknown) => {
+    security?.close()
+    throw error
+  })
   const bootId = randomHex(8)
   try {
     const configWithTls =
@@ -136,8 +152,11 @@ export async function startNode(
       release: RELEASE,
       scheduler: systemScheduler,
       newClusterId: () => randomHex(16),
-      requestJoin: (address, request) =>
-        requestJoin(address, request, { clock: systemClock, credentials: opened.dialCredentials }),
+      requestJoin: async (address, request) => {
+        // The member may have started since `checkCluster`, or this node had no certificate then.
+        if (request.node === 0) await refuseOlderCluster([address], undefined, dialOptions())
+        return requestJoin(address, request, dialOptions())
+      },
       listen: async () => {
         const server = joinListener()
         await bind(server, configWithTls.listen, opened.serverCredentials)
@@ -159,6 +178,23 @@ export async function startNode(
     await directory.close()
     throw error
   }
+}
+
+/** The stored version lags on a node that was down during a raise, so the peers decide. */
+async function checkCluster(
+  { data, join, members }: Config,
+  stored: NodeFile | undefined,
+  dialOptions: DialOptions,
+): Promise<void> {
+  if (stored?.membership === undefined) return refuseOlderCluster(join, undefined, dialOptions)
+  if (stored.clusterVersion.number >= OLDEST_SERVED) return
+  const { clusterId, nodeId: self, founding } = stored.membership
+  const { nodes } = await readContacts(nodeFileSystem, data)
+  const peers = [...members, ...nodes, ...(founding?.members ?? [])].filter(
+    ({ node }) => node !== self,
+  )
+  const addresses = [...join, ...peers.map(({ address }) => address)]
+  return refuseOlderCluster(addresses, clusterId, dialOptions)
 }
 
 /** @throws FatalError `bad-configuration` if the limit on open files is too low */
@@ -199,6 +235,7 @@ export function openDirectory(
   fatal: (error: unknown) => void,
   { engineFiles, logMax }: OpenFilesPlan = planOpenFiles(openFilesLimit(), config),
   fileSystem: FileSystem = nodeFileSystem,
+  check?: (stored: NodeFile | undefined) => Promise<void>,
 ): Promise<DataDirectory> {
   const { members, replicas, initialShards } = config
   return openDataDirectory({
@@ -210,6 +247,7 @@ export function openDirectory(
     },
     bootstrap: members.length === 0 ? undefined : { members, replicas, initialShards },
     release: RELEASE,
+    checkCluster: check,
     newDirectoryId: () => randomHex(16),
     processId: process.pid,
     openEngine: (path, createIfMissing) =>

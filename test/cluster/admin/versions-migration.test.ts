@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict'
 import { FatalError } from '../../../src/base/errors.ts'
 import { OLDEST_SERVED, RELEASE } from '../../../src/base/release.ts'
+import { adminService } from '../../../src/server/services/admin/admin-service.ts'
+import { localAdmin } from '../../../src/server/services/admin/local-call.ts'
 import { clusterStatus } from '../../../src/server/services/admin/cluster-status.ts'
 import { finalizeVersion } from '../../../src/server/services/admin/cluster-version.ts'
 import { releaseAt } from '../rig/releases.ts'
@@ -85,10 +87,14 @@ describe('a cluster below the oldest version that is served', () => {
     const { problems } = await cluster.waitFor(clusterStatus(node))
     assert.equal(problems![0]!.kind, 'migrating')
     const read = { get: { key: Buffer.from('key') }, timeoutMs: 1_000 }
-    await assert.rejects(cluster.waitFor(cluster.client(1).ask(read)), {
-      code: 'NO_QUORUM',
-      message: /the cluster is migrating/,
-    })
+    const refusal = { code: 'NO_QUORUM', message: /the cluster is migrating/ }
+    await assert.rejects(cluster.waitFor(cluster.client(1).ask(read)), refusal)
+    const admin = localAdmin(adminService(node, node.environment))
+    const caller = { identity: undefined, peer: '', deadline: Infinity }
+    await assert.rejects(
+      cluster.waitFor(admin('CreateKeyspace', { name: 'early' }, caller)),
+      refusal,
+    )
     assert.deepEqual(versionsOf(cluster), [OLD, OLD])
     await assertServesAt(cluster, OLDEST_SERVED)
   })

@@ -28,6 +28,7 @@ import { LARGE_VALUES_GROUP } from './large-values.ts'
 import { LIST_DELTAS_GROUP } from './list-deltas.ts'
 import { LIVE_QUERIES } from './live-queries.ts'
 import { LOST_SHARDS } from './lost-shards.ts'
+import { MIGRATION } from './migration.ts'
 import { MEMBERS } from './members.ts'
 import { MEMBERSHIP } from './membership.ts'
 import { PARTITION_QUERIES } from './partition-queries.ts'
@@ -111,6 +112,7 @@ export const GROUPS: readonly MutantGroup[] = [
   LARGE_SHARDS,
   CERTIFICATES_GROUP,
   VERSIONS,
+  MIGRATION,
   OLDER_ENTRIES,
   ACCESS_GROUP,
   DIAGNOSTICS,

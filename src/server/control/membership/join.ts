@@ -35,7 +35,7 @@ export interface JoinOptions {
   readonly scheduler: Scheduler
   /** Generates 128 random bits, as 32 hexadecimal digits. */
   readonly newClusterId: () => string
-  /** Sends a join request to an address; rejects if no node responds there. */
+  /** Sends a join request to an address; rejects if no node responds there, or with a `FatalError`. */
   readonly requestJoin: (address: string, request: JoinRequest) => Promise<JoinResponse>
   /**
    * Listens on the node's address during the join, and resolves to a function that stops listening.
@@ -203,6 +203,7 @@ async function requestOnce(
   try {
     response = await options.requestJoin(address, requestOf(options))
   } catch (error) {
+    if (error instanceof FatalError) throw error
     // A TLS rejection is not fatal: the certificate can be replaced while this node retries.
     return error instanceof RejectedByPeer ? error.message : undefined
   }
