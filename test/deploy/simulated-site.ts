@@ -232,6 +232,7 @@ export class SimulatedSite {
         if (node === undefined) throw new RingKvError('NO_QUORUM', 'no node responded')
         const response = await rig.waitFor(new RigAdmin(rig, node).call(name, request))
         // Every simulated node reports the version of this checkout.
+        if (name === 'Status') Object.assign(response, { version: this.running.get(node)?.version })
         if (name === 'ListNodes') {
           for (const info of (response as { nodes: { id: number; version: string }[] }).nodes)
             info.version = this.running.get(rig.node(info.id))?.version ?? info.version
@@ -346,7 +347,7 @@ export class SimulatedSite {
         if (version !== '' && staged !== undefined) this.install(address, version, staged)
         if (version !== '') this.installed.delete(`${address} staged`)
         if (version !== '') files.set('current', version)
-        if (variables['ACTION'] !== 'stop') await this.startNode(address)
+        if (variables['ACTION'] !== 'stop' && !variables['NO_START']) await this.startNode(address)
       })
     }
     return ''

@@ -17,6 +17,7 @@ import { changes } from './hosts/changes.ts'
 import { deployment, installation } from './hosts/deployment.ts'
 import { Drill } from './hosts/drill.ts'
 import { failures } from './hosts/failures.ts'
+import { migration } from './hosts/migration.ts'
 import { scaling } from './hosts/scaling.ts'
 import { FINAL, NAME, Story } from './hosts/story.ts'
 import { upgrades } from './hosts/upgrades.ts'
@@ -53,5 +54,6 @@ describe('a cluster on hosts with systemd', function () {
       for (const id of FINAL) story.assertErased(id)
     })
   })
+  describe('a cluster of release 0.13', () => migration(story))
   describe('its successor', () => drill.afterTheLoss())
 })

@@ -8,9 +8,12 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 const SCRIPT = fileURLToPath(new URL('../../../scripts/older-build.mjs', import.meta.url))
 const NO_HISTORY = 3
 
-/** Creates the previous release's host package, and returns its path; undefined without git. */
-export function olderPackage(directory: string): string | undefined {
-  const args = [SCRIPT, directory, '--package']
+/**
+ * Creates a host package, and returns its path; undefined without git history.
+ * @param commit by default, that of the previous release
+ */
+export function olderPackage(directory: string, commit?: string): string | undefined {
+  const args = [SCRIPT, directory, ...(commit === undefined ? [] : [commit]), '--package']
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
   rmSync(join(directory, 'sources'), { recursive: true, force: true })
   if (status === NO_HISTORY) return undefined

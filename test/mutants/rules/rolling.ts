@@ -1,6 +1,7 @@
 /** Rolling restarts and host drains: which nodes may be absent at the same time. */
 import type { MutantGroup } from '../mutant.ts'
 
+const STOP_AND_START = { tests: ['test/deploy/stop-and-start.test.ts'] }
 const ROLLING = { tests: ['test/deploy/rolling.test.ts'] }
 
 export const ROLLING_GROUP: MutantGroup = {
@@ -45,6 +46,30 @@ export const ROLLING_GROUP: MutantGroup = {
       find: 'newest.number > build.newest',
       put: 'newest.number > build.newest + 1',
       caughtBy: { tests: ['test/deploy/versions.test.ts'] },
+    },
+    {
+      name: 'rolling-upgrade-of-old-cluster',
+      rule: 'a cluster that the new release would migrate gets no rolling upgrade',
+      where: 'src/deploy/plan/versions.ts',
+      find: 'newest.number < build.oldest &&',
+      put: 'newest.number < build.oldest - 1 &&',
+      caughtBy: STOP_AND_START,
+    },
+    {
+      name: 'stop-all-starts-while-switching',
+      rule: 'no node starts with the new release until every host has switched to it',
+      where: 'src/deploy/rolling/hosts.ts',
+      find: "NO_START: 'yes'",
+      put: "NO_START: ''",
+      caughtBy: STOP_AND_START,
+    },
+    {
+      name: 'stop-all-ignores-running-nodes',
+      rule: 'no node starts with the new release while one on an excluded host runs the old',
+      where: 'src/cli/deploy/stop-and-start.ts',
+      find: 'if (old.length === 0) return',
+      put: 'if (old.length >= 0) return',
+      caughtBy: STOP_AND_START,
     },
     {
       name: 'host-drain-counts-on-siblings',

@@ -35,8 +35,13 @@ export class Administrator {
 
   /** Starts a `ringkv-deploy` command without waiting for it. */
   start(...args: readonly string[]): Child {
+    return this.startWith(deployProgram(), ...args)
+  }
+
+  /** Like `start`, with the `ringkv-deploy` of another release. */
+  startWith(program: string, ...args: readonly string[]): Child {
     const common = ['-f', this.topology, '--ssh-config', this.hosts.sshConfig]
-    return new Child(deployProgram(), [...args, ...common], {
+    return new Child(program, [...args, ...common], {
       cwd: this.hosts.folder,
       environment: { TMPDIR: this.temporary },
       wrapper: this.hosts.enter,

@@ -1,9 +1,11 @@
 /** A rolling upgrade from the previous release, a rollback, and the finalization. */
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { VERSION } from '../../../src/base/version.ts'
 import { RELEASE } from '../../../src/base/release.ts'
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_OK } from '../../../src/base/exit.ts'
+import type { buildOfPackage } from '../../../src/deploy/plan/package-build.ts'
 import {
   packageForNewerGlibc,
   packageName,
@@ -98,6 +100,22 @@ export function upgrades(story: Story): void {
     assert.deepEqual(await reported(), { releases: [VERSION], version: RELEASE.supported.newest })
     assert.equal(story.hosts.run(2, 'find /opt/ringkv -maxdepth 1 -name "*.staged*"'), '')
     story.assertBackupRuns(VERSION)
+  })
+
+  it('leaves a package and installations that the previous ringkv-deploy reads rightly', async () => {
+    const previous = story.previous!
+    execFileSync('tar', ['-xzf', packageName(previous)], { cwd: story.pathOf() })
+    const dist = story.pathOf(`ringkv-${previous}`, 'dist')
+    const reader = (await import(`${dist}/deploy/plan/package-build.js`)) as {
+      buildOfPackage: typeof buildOfPackage
+    }
+    const { release, newest } = (await reader.buildOfPackage(releasePackage()))!
+    assert.deepEqual([release, newest], [VERSION, RELEASE.supported.newest])
+    // It would refuse an installation that it takes for another release, or for an older one.
+    const child = story.administrator.startWith(`${dist}/cli/ringkv-deploy.js`, 'upgrade', VERSION)
+    assert.equal((await child.exit(RECOVERY_MS)).code, EXIT_OK, child.stderr)
+    assertPrinted(child, `nothing to do: all nodes already run ${VERSION}`)
+    assert.doesNotMatch(child.stderr, /warning/)
   })
 
   it('then refuses a rollback before it stops any node', async () => {
