@@ -71,7 +71,7 @@ describe('an upgrade that stops all nodes', () => {
   })
 
   it('is not needed after an upgrade to 0.15.0 was finalized', async () => {
-    await site.addPackage('0.15.0', releaseAt(OLDEST_SERVED))
+    await site.addPackage('0.15.0', { ...releaseAt(OLDEST_SERVED), oldestServed: 1 })
     await site.run('upgrade', '0.15.0')
     await assertRefused(/version 13/, 'upgrade', VERSION)
     await site.run('upgrade', '0.15.0', '--finalize')
