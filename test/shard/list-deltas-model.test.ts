@@ -3,7 +3,6 @@
  * and sweep independently, must agree with each other and with one that stores full versions.
  */
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../src/base/features.ts'
 import { keyOfText, timestamp, type Key } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import { decodeBatch } from '../../src/shard/entries/command-codec.ts'
@@ -50,7 +49,7 @@ class Run {
   constructor(seed: number) {
     this.random = new SeededRandom(seed)
     const limits = { ...LIMITS, valueBytes: 16_000, transactionBytes: 1 << 20 }
-    this.shard.batchFields = { limits, evaluationVersion: FEATURES.listDeltas.evaluation - 1 }
+    this.shard.batchFields = { limits, evaluationVersion: 2 }
   }
 
   async step(): Promise<void> {
@@ -111,7 +110,7 @@ class Run {
     this.shard.replica.apply(entry)
     const replies = await this.full.apply(decodeBatch(entry))
     for (const replica of this.replicas) {
-      const batch = { ...decodeBatch(entry), evaluationVersion: FEATURES.listDeltas.evaluation }
+      const batch = { ...decodeBatch(entry), evaluationVersion: 3 }
       assert.deepEqual(await replica.apply(batch), replies)
     }
     const [reply] = replies as [CommandReply]

@@ -1,6 +1,5 @@
 /** A client has reused a sequence number, with a later expiry. Commands of its first use arrive. */
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../src/base/features.ts'
 import { timestamp } from '../../src/base/ids.ts'
 import type { Command } from '../../src/shard/messages/command.ts'
 import {
@@ -127,7 +126,7 @@ describe('a shard that has answered a later use from the record of an earlier on
 
   it('writes no fence for entries that an earlier release may apply', () => {
     const shard = new TestShard()
-    shard.batchFields = { evaluationVersion: FEATURES.reuseFences.evaluation - 1 }
+    shard.batchFields = { evaluationVersion: 5 }
     shard.run(resolve(first), resolve(LATER))
     shard.pass(30 * SECOND)
     assert.equal(kindOf(shard.one(delayed())), 'prepared')

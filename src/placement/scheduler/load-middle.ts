@@ -28,7 +28,7 @@ export function loadMiddle(samples: readonly LoadSample[]): Token | undefined {
 }
 
 /** The transactions that have keys on both sides of `middle`. */
-export function dividedAt(samples: readonly LoadSample[], middle: number): LoadSample[] {
+function dividedAt(samples: readonly LoadSample[], middle: number): LoadSample[] {
   return samples.filter(
     ({ tokens }) => Math.min(...tokens) < middle && middle <= Math.max(...tokens),
   )

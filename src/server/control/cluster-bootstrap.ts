@@ -3,9 +3,9 @@
  * all initial members have registered, and then creates the initial shards. Each step is triggered
  * by events instead of waiting for the next tick, to keep startup fast.
  */
-import { hasFeature } from '../../base/features.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId } from '../../base/ids.ts'
+import { OLDEST_SERVED } from '../../base/release.ts'
 import { severalShardsEach } from '../../config/initial-shards.ts'
 import { fewestShards, ringShares } from '../../placement/balance/shard-count.ts'
 import { enforcedRule } from '../../placement/state/enforced-rule.ts'
@@ -75,17 +75,18 @@ export class ClusterBootstrap {
     // Another count in the log is one that an earlier leader was given.
     const isDefault =
       initialShards === undefined && cluster.initialShards === severalShardsEach(members.length)
-    if (isDefault && hasFeature(view, 'fewShards')) {
+    const needsCopysets = scatterBound(view, view.nodes().length, cluster.replicas) > 0
+    if (view.clusterVersion.number < OLDEST_SERVED) {
+      // The other two commands pass their gates only once the raise has been applied.
+      const mustWait = (isDefault || needsCopysets) && this.options.isRaisingVersion()
+      return mustWait ? undefined : { kind: 'create-initial-shards' }
+    }
+    if (isDefault) {
       const holders = view.nodes().filter((node) => mayHoldReplicas(node))
       const shares = ringShares(holders, cluster.replicas, enforcedRule(view, cluster.replicas))
       return { kind: 'create-fewest-shards', shards: fewestShards(shares) }
     }
-    if (isDefault && this.options.isRaisingVersion()) return undefined
-    const nodes = view.nodes().length
-    if (scatterBound(view, nodes, cluster.replicas) > 0) return { kind: 'create-initial-copysets' }
-    // The command for copysets passes its feature gate only once the raise has been applied.
-    const mustWait = this.options.isRaisingVersion() && nodes - 1 > view.settings.scatterWidth
-    return mustWait ? undefined : { kind: 'create-initial-shards' }
+    return { kind: needsCopysets ? 'create-initial-copysets' : 'create-initial-shards' }
   }
 
   private bootstrapCommand(): PlacementCommand {
@@ -95,7 +96,7 @@ export class ClusterBootstrap {
       at: clock.now(),
       clusterId,
       replicas,
-      // Members of earlier releases need a count, and use this one by default.
+      // The command needs a count. This one stands for the default.
       initialShards: initialShards ?? severalShardsEach(members.length),
       settings: {},
       members: members.map(({ node, address }) => ({

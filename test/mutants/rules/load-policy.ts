@@ -111,13 +111,5 @@ export const LOAD_POLICY: MutantGroup = {
       put: '',
       caughtBy: CAUSES,
     },
-    {
-      name: 'costly-token-for-older-leader',
-      rule: 'an older placement leader gets no token that divides transactions',
-      where: 'src/server/control/membership/shard-loads.ts',
-      find: 'isOffered ? middle : 0',
-      put: 'middle',
-      caughtBy: { tests: ['test/server/control/membership/shard-loads.test.ts'] },
-    },
   ],
 }

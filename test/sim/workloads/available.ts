@@ -8,7 +8,6 @@
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
-import { hasFeature } from '../../../src/base/features.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import type { AdminMethod, AdminResponse } from '../../../src/net/wire/admin-calls.ts'
 import type { wire } from '../../../src/net/wire/protobuf.ts'
@@ -58,8 +57,6 @@ export class Available implements Workload {
 
   async run(): Promise<void> {
     const { world } = this
-    while (world.active && !this.isInSomeMap((view) => hasFeature(view, 'collections')))
-      await world.pause(RETRY_MS)
     await this.load()
     for (let round = 0; world.active; round++) {
       await this.passName(round)

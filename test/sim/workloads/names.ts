@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
-import { hasFeature } from '../../../src/base/features.ts'
+import { OLDEST_SERVED } from '../../../src/base/release.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import { RigAdmin } from '../../cluster/rig/rig-admin.ts'
 import { choose, exponential } from '../faults.ts'
@@ -55,7 +55,8 @@ export class Names implements Workload {
       const { running } = world.cluster
       if (running.length === 0) continue
       const node = choose(random, running)
-      if (!hasFeature(node.node.cluster.view, 'nameFences')) continue
+      // A node that has just started may have no map yet.
+      if (node.node.cluster.view.clusterVersion.number < OLDEST_SERVED) continue
       const admin = new RigAdmin(world.cluster, node)
       const newName = `${NAME}-${round}`
       const renamed = await admin

@@ -11,7 +11,7 @@
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
-import { hasFeature } from '../../../src/base/features.ts'
+import { OLDEST_SERVED } from '../../../src/base/release.ts'
 import type { UnresolvedOperation } from '../../../src/client/wire/errors.ts'
 import { choose, exponential } from '../faults.ts'
 import type { World } from '../world.ts'
@@ -94,17 +94,17 @@ export class Outcomes implements Workload {
     return written
   }
 
-  /** Older clusters record neither the request nor an empty branch. */
-  private get isUpgraded(): boolean {
+  /** Whether every running node has received the cluster map. */
+  private get areNodesReady(): boolean {
     const { running } = this.world.cluster
     return (
       running.length > 0 &&
-      running.every(({ node }) => hasFeature(node.cluster.view, 'requestHashes'))
+      running.every(({ node }) => node.cluster.view.clusterVersion.number >= OLDEST_SERVED)
     )
   }
 
   private async writeIf(worker: Worker): Promise<void> {
-    if (!this.isUpgraded) return
+    if (!this.areNodesReady) return
     const written = this.next(worker)
     const compare = [{ key: written.keys[0]!, exists: worker.random.float() < 0.5 }]
     const then = written.keys.map((key) => ({ op: 'put', key, value: 'v' }) as const)
@@ -122,7 +122,7 @@ export class Outcomes implements Workload {
   }
 
   private async abortWrites(worker: Worker): Promise<void> {
-    if (!this.isUpgraded) return
+    if (!this.areNodesReady) return
     const earlier = this.doubts.splice(0)
     for (let i = 0; i < ABORTED_WRITES; i++) {
       // These writes take the marks to the shards of the earlier ones.
@@ -179,7 +179,7 @@ export class Outcomes implements Workload {
     })
     const fixed = random.float() < 0.3 ? { ...idFor(60_000), sequence: 1 } : undefined
     let previous: Written | undefined
-    for (let i = 0; i < REQUESTS_PER_ID && this.isUpgraded; i++) {
+    for (let i = 0; i < REQUESTS_PER_ID && this.areNodesReady; i++) {
       const gateway = choose(random, world.cluster.running)
       const id = fixed ?? idFor(choose(random, LIFETIMES_MS))
       const header = { id }

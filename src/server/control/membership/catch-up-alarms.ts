@@ -2,7 +2,6 @@
  * Alarms for voters that are behind their leader's truncated log. Such a voter acknowledges no
  * write until it has installed a snapshot, even though its node is up.
  */
-import { FEATURES } from '../../../base/features.ts'
 import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../../base/ids.ts'
 import { addTo } from '../../../base/maps.ts'
 import type { ReplicaAlarm } from '../../../net/peer/check-codec.ts'
@@ -19,9 +18,7 @@ import type { KvReplica } from '../../store/replica/kv-replica.ts'
 export function catchUpAlarms(
   replicas: Iterable<Pick<KvReplica, 'raft' | 'shard' | 'descriptor'>>,
   firstIndexOf: (shard: ShardId) => number,
-  clusterVersion: number,
 ): ReplicaAlarm[] {
-  if (clusterVersion < FEATURES.catchUpAlarms.since) return []
   const lagging = new Map<NodeId, ShardId[]>()
   for (const { raft, shard, descriptor } of replicas) {
     if (!raft.isLeader) continue

@@ -250,7 +250,7 @@ export class ClusterMembership {
   }
 
   private createRegistration(): Registration {
-    const { self, cluster } = this.context
+    const { self } = this.context
     const { peers, store, maintenance, latency } = this.dependencies
     return new Registration({
       ...this.context,
@@ -263,7 +263,6 @@ export class ClusterMembership {
         ...catchUpAlarms(
           [...store.replicas(), ...(store.placement ? [store.placement] : [])],
           (shard) => this.context.raftLog.shard(shard).firstIndex(),
-          cluster.view.clusterVersion.number,
         ),
         ...dialAlarms(self, peers.dials.faults),
         ...latency.alarms(),
@@ -290,7 +289,7 @@ export class ClusterMembership {
       replicaOf: (shard) => store.replica(shard),
       isBootstrapped: () => cluster.view.shards.size > 0,
       sizes: maintenance.sizes,
-      loads: new ShardLoads(clock, cluster),
+      loads: new ShardLoads(clock),
       describe: () => this.registration.describe(),
       onResponse: (response, roundTripMs) => this.placementResponded(response, roundTripMs),
       onVerdict: (rejection) => this.registration.recordResponse(rejection),

@@ -3,16 +3,13 @@
  * splits. Rates are rounded to steps of 25%, so that a steady load is reported only once.
  */
 import type { Clock } from '../../../base/clock.ts'
-import { hasFeature, type Versioned } from '../../../base/features.ts'
 import type { ShardId } from '../../../base/ids.ts'
-import { crossingCost, dividedAt, loadMiddle } from '../../../placement/scheduler/load-middle.ts'
+import { crossingCost, loadMiddle } from '../../../placement/scheduler/load-middle.ts'
 import type { KvReplica } from '../../store/replica/kv-replica.ts'
 
 /** Requests per second below which a shard counts as idle. */
 const LOAD_MIN = 50
 const STEP = 1.25
-/** An older placement leader splits at any token, so it gets none that divides more requests. */
-const DIVIDED_SHARE_MAX = 0.05
 
 export interface ShardLoad {
   /** Requests per second, rounded. */
@@ -31,12 +28,10 @@ const IDLE: ShardLoad = { load: 0, loadMiddle: 0, crossingCost: 0 }
 
 export class ShardLoads {
   private readonly clock: Pick<Clock, 'monotonicMs'>
-  private readonly cluster: { readonly view: Versioned }
   private readonly measured = new Map<ShardId, Measured>()
   private readonly loaded = new Set<ShardId>()
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>, cluster: { readonly view: Versioned }) {
-    this.cluster = cluster
+  constructor(clock: Pick<Clock, 'monotonicMs'>) {
     this.clock = clock
   }
 
@@ -64,10 +59,7 @@ export class ShardLoads {
     )
     const middle = loadMiddle(samples) ?? 0
     const cost = middle === 0 ? 0 : crossingCost(samples, middle)
-    const isOffered =
-      hasFeature(this.cluster.view, 'loadPolicy') ||
-      dividedAt(samples, middle).length <= DIVIDED_SHARE_MAX * samples.length
-    const result = { load, loadMiddle: isOffered ? middle : 0, crossingCost: cost }
+    const result = { load, loadMiddle: middle, crossingCost: cost }
     this.measured.set(shard, { ...result, count: meter.count, atMs })
     if (load > 0) this.loaded.add(shard)
     else this.loaded.delete(shard)

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../../../src/base/features.ts'
 import { shardId } from '../../../../src/base/ids.ts'
 import type { LoadSample } from '../../../../src/placement/scheduler/load-middle.ts'
 import { ShardLoads } from '../../../../src/server/control/membership/shard-loads.ts'
@@ -10,12 +9,10 @@ describe('the load of a shard', () => {
   let nowMs: number
   let loads: ShardLoads
   let meter: { count: number; samples: LoadSample[] }
-  let clusterVersion: { number: number }
 
   beforeEach(() => {
     nowMs = 0
-    clusterVersion = { number: FEATURES.loadPolicy.since }
-    loads = new ShardLoads({ monotonicMs: () => nowMs }, { view: { clusterVersion } })
+    loads = new ShardLoads({ monotonicMs: () => nowMs })
     meter = { count: 0, samples: [] }
   })
 
@@ -58,16 +55,6 @@ describe('the load of a shard', () => {
     meter.samples = [1, 2, 11, 12, 13].map((token) => ({ tokens: [token] }))
     assert.equal(measure(2000).loadMiddle, 2)
     meter.samples = [[1], [2], [], [], [], []].map((tokens) => ({ tokens }))
-    assert.equal(measure(2000).loadMiddle, 0)
-  })
-
-  it('offers an older placement leader no token that divides many transactions', () => {
-    measure(0)
-    meter.samples = [[1, 4], [2], [3], [4]].map((tokens) => ({ tokens }))
-    assert.equal(measure(2000).loadMiddle, 3)
-    clusterVersion.number--
-    assert.equal(measure(2000).loadMiddle, 0)
-    meter.samples.push(...[1, 2, 3, 4].map((token) => ({ tokens: [token], isPrepare: true })))
     assert.equal(measure(2000).loadMiddle, 0)
   })
 
