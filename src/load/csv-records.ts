@@ -132,7 +132,7 @@ async function* withWidths(
       widths = widths.concat(rows.filter(hasContent).map(({ record }) => record.length))
       width = Math.max(stated, widths.toSorted((a, b) => a - b)[(widths.length - 1) >> 1] ?? 0)
     }
-    for (const row of rows) yield { ...row, width }
+    for (const row of rows) yield Object.assign(row, { width })
   }
 }
 
@@ -175,10 +175,12 @@ function loadRowOf(
     )
   }
   if (isTotal) checkAccepted('totals', options, 'this looks like a total or a footer, so remove it')
+  const hasQuotes = raw?.includes('"') === true
+  const isQuoted = (cell: string): boolean => hasQuotes && raw.includes(inQuotes(cell))
   const textAt = (column: number): string => {
     const cell = cells[column] ?? ''
     const text = options.target ? plainCell(cell) : cell
-    return isPadded && raw?.includes(inQuotes(cell)) !== true ? text.trimEnd() : text
+    return isPadded && !isQuoted(cell) ? text.trimEnd() : text
   }
   const texts: Fields = {}
   for (const [column, field] of fields.entries()) {
@@ -189,12 +191,13 @@ function loadRowOf(
     else if (options.wholeRow !== true) checkUnused(name, options)
   }
   if (options.wholeRow === true) {
-    const members = header.flatMap((cell, column): Member[] => {
+    const members: Member[] = []
+    for (const [column, cell] of header.entries()) {
       const name = cell.trim()
-      if (name === '' || isIgnored(name, options)) return []
+      if (name === '' || isIgnored(name, options)) continue
       const text = textAt(column)
-      return [[name, reader.member(column, text, raw?.includes(inQuotes(text)) === true)]]
-    })
+      members.push([name, reader.member(column, text, isQuoted(text))])
+    }
     return wholeRowOf(members, texts.key!, true, options, bytesMax)
   }
   const text = reader.value(fields.indexOf('value'), texts.value!)

@@ -1,6 +1,6 @@
 /** Splits the text of a CSV or TSV file into rows of cells. */
 import { finished } from 'node:stream/promises'
-import { CsvError, parse } from 'csv-parse'
+import { CsvError, Parser } from 'csv-parse'
 import { messageOf } from '../base/message-of.ts'
 import { usageError } from '../base/exit.ts'
 import { cellsOf, parserOptions, type CsvLayout } from './csv-header.ts'
@@ -160,17 +160,32 @@ async function* tsvRows(
   }
 }
 
-/** Rows bypass the parser's stream buffer, which would drop them when a later row fails. */
+/**
+ * Adds its rows to an array. The stream's buffer would drop them when a later row fails, and the
+ * option `on_record` builds a report for each.
+ */
+class RowParser extends Parser {
+  private readonly rows: ParsedRow[]
+
+  constructor({ delimiter, isPadded }: CsvLayout, isLiteral: boolean, rows: ParsedRow[]) {
+    super({
+      ...parserOptions(delimiter, isPadded),
+      ...(isLiteral ? { quote: false } : { raw: true }),
+    })
+    this.rows = rows
+  }
+
+  override push(row: ParsedRow | string[] | null): boolean {
+    if (row === null) return super.push(null)
+    this.rows.push(Array.isArray(row) ? { record: row } : row)
+    return true
+  }
+}
+
 async function* parsedRows(chunks: Chunks, layout: CsvLayout, isLiteral: boolean): Rows<ParsedRow> {
   const rows: ParsedRow[] = []
   const start = () => {
-    const parser = parse({
-      ...parserOptions(layout.delimiter, layout.isPadded),
-      ...(isLiteral ? { quote: false } : { raw: true }),
-      // The library's types do not reflect how `raw` changes a record.
-      on_record: (row: unknown) =>
-        void rows.push(isLiteral ? { record: row as string[] } : (row as ParsedRow)),
-    })
+    const parser = new RowParser(layout, isLiteral, rows)
     return { parser, ended: finished(parser.resume()).catch((error: unknown) => error as Error) }
   }
   let { parser, ended } = start()

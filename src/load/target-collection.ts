@@ -138,8 +138,10 @@ export class TargetCollection {
 }
 
 export function objectText(members: readonly Member[]): string {
-  const present = members.filter(([, text]) => text !== undefined)
-  return `{${present.map(([name, text]) => `${JSON.stringify(name)}:${text}`).join(',')}}`
+  let object = ''
+  for (const [name, text] of members)
+    if (text !== undefined) object += `${object === '' ? '' : ','}${JSON.stringify(name)}:${text}`
+  return `{${object}}`
 }
 
 function hasType(value: unknown, type: FieldType): boolean {

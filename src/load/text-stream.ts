@@ -1,4 +1,5 @@
 /** The input of a load, as chunks of text. */
+import { isUtf8 } from 'node:buffer'
 import { usageError } from '../base/exit.ts'
 import { UTF8_ADVICE } from '../base/text-encoding.ts'
 
@@ -13,27 +14,34 @@ const PAUSE_MS = 1000
 export async function* textChunks(input: AsyncIterable<Buffer>): Chunks {
   const decoder = new TextDecoder('utf-8', { fatal: true })
   let line = 1
-  let previous = ''
+  let endedWithCr = false
   const decode = (bytes?: Buffer): string => {
+    let text: string
     try {
-      return decoder.decode(bytes, { stream: bytes !== undefined })
+      text = decoder.decode(bytes, { stream: bytes !== undefined })
     } catch {
       throw usageError(
-        `line ${line}: the input is not UTF-8 text; ${UTF8_ADVICE}; unpack an archive, and save a spreadsheet as CSV`,
+        `line ${line + lineEndsBeforeFault(bytes)}: the input is not UTF-8 text; ${UTF8_ADVICE}; unpack an archive, and save a spreadsheet as CSV`,
       )
     }
+    line += lineEndsIn(text) - Number(endedWithCr && text.startsWith('\n'))
+    if (text !== '') endedWithCr = text.endsWith('\r')
+    return text
   }
   for await (const chunk of input) {
-    let text = ''
-    // The decoder does not say where it failed, so it gets one line at a time.
-    for (const part of chunk.toString('latin1').split(/(?<=[\r\n])/)) {
-      text += decode(Buffer.from(part, 'latin1'))
-      if (/[\r\n]/.test(part.slice(-1)) && !(part === '\n' && previous.endsWith('\r'))) line++
-      previous = part || previous
-    }
+    // The first line may begin inside a character, so only the decoder can check it.
+    const rest = /^[^\r\n]*(?:\r\n?|\n)?/.exec(chunk.toString('latin1'))![0].length
+    const text = decode(chunk.subarray(0, rest)) + decode(chunk.subarray(rest))
     if (text !== '' || chunk.length === 0) yield text
   }
   decode()
+}
+
+/** The decoder does not say where it failed. If the fault is in the first line, this is 0. */
+function lineEndsBeforeFault(bytes: Buffer | undefined): number {
+  const lines = bytes?.toString('latin1').split(/\r\n?|\n/) ?? []
+  const fault = lines.findIndex((line) => !isUtf8(Buffer.from(line, 'latin1')))
+  return Math.max(0, fault)
 }
 
 /** Adds pauses. A steady trickle has them too, and a producer that keeps up has none. */
