@@ -20,24 +20,20 @@ describe('client: cluster identity', () => {
   const { start, closing } = useGrpcNodes()
   const { secure, login } = useLogin()
 
-  for (const isOld of [false, true]) {
-    const release = isOld ? 'an earlier release' : 'this release'
-
-    it(`sends nothing to a node of ${release} of another cluster that takes over an address`, async () => {
-      const own = await start('own', { isOld })
-      const kv = closing(await connect([own.address]))
-      const admin = closing(new AdminClient([own.address], { timeoutMs }))
-      await admin.call('DropKeyspace', { name: 'a' })
-      assert.deepEqual([kv.clusterId, admin.clusterId], ['own', 'own'])
-      own.kill()
-      const stranger = await start('other', { port: own.port, isOld })
-      await until(() => kv.dispatcher.openAddresses().length === 0)
-      await assert.rejects(kv.put('k', 'v'), WRONG_CLUSTER)
-      await assert.rejects(kv.watch().next(), WRONG_CLUSTER)
-      await assert.rejects(admin.call('DropKeyspace', { name: 'a' }), WRONG_CLUSTER)
-      assert.deepEqual(stranger.executed, [])
-    })
-  }
+  it('sends nothing to a node of another cluster that takes over an address', async () => {
+    const own = await start('own')
+    const kv = closing(await connect([own.address]))
+    const admin = closing(new AdminClient([own.address], { timeoutMs }))
+    await admin.call('DropKeyspace', { name: 'a' })
+    assert.deepEqual([kv.clusterId, admin.clusterId], ['own', 'own'])
+    own.kill()
+    const stranger = await start('other', { port: own.port })
+    await until(() => kv.dispatcher.openAddresses().length === 0)
+    await assert.rejects(kv.put('k', 'v'), WRONG_CLUSTER)
+    await assert.rejects(kv.watch().next(), WRONG_CLUSTER)
+    await assert.rejects(admin.call('DropKeyspace', { name: 'a' }), WRONG_CLUSTER)
+    assert.deepEqual(stranger.executed, [])
+  })
 
   it('skips a seed of another cluster when clusterId is set', async () => {
     const [stranger, own] = [await start('other', secure), await start('own', secure)]

@@ -1,9 +1,11 @@
 /**
  * Scripted nodes behind the session interface. Every request is recorded as it was on arrival.
- * Timestamp requests (probes, begin) get an automatic response unless the node is silent.
+ * Timestamp requests (probes, begin) get an automatic response unless the node is silent, and
+ * low-water marks always do.
  */
 import { SeededRandom } from '../../src/base/random.ts'
 import { ERROR_TABLE, type ErrorCode } from '../../src/base/errors.ts'
+import { RELEASE } from '../../src/base/release.ts'
 import { Client } from '../../src/client/api/client.ts'
 import { Dispatcher } from '../../src/client/dispatch/dispatcher.ts'
 import { resolveConnectOptions, type ConnectOptions } from '../../src/client/api/options/options.ts'
@@ -16,6 +18,7 @@ import type {
   WireResponse,
   WireRoutes,
 } from '../../src/client/dispatch/session.ts'
+import type { wire } from '../../src/net/wire/protobuf.ts'
 import { FakeTime } from './fake-time.ts'
 
 /** One request as a node received it. */
@@ -66,6 +69,11 @@ class FakeSession implements Session {
   send(request: WireRequest, receiver: Receiver): void {
     const id = ++this.lastId
     this.open.set(id, receiver)
+    if (request.acknowledge?.marks) {
+      // `close` waits for this response, and no simulated time passes meanwhile.
+      queueMicrotask(() => this.respond(id, { acknowledge: {} }))
+      return
+    }
     const copy = structuredClone(request)
     this.cluster.time.endOfTurn(() => {
       if (!this.ended && !this.node.silent) this.cluster.arrive(this.node.address, copy, this, id)
@@ -148,7 +156,11 @@ export class FakeCluster {
     if (request.begin) {
       const timestamp = Math.max(request.begin.floor ?? 0, this.time.wallMicros())
       if ((request.begin.floor ?? 0) > 0 || request.timeoutMs !== 3000) this.begins.push(request)
-      this.delayProbe(() => session.respond(id, { begin: { timestamp } }), request.begin)
+      this.delayProbe(
+        () =>
+          session.respond(id, { begin: { timestamp, clusterVersion: RELEASE.supported.newest } }),
+        request.begin,
+      )
       return
     }
     const arrival: Arrival = {
@@ -192,6 +204,11 @@ export async function outcomeOf<Result>(
   )
   await time.pass(passMs)
   return ended
+}
+
+/** The response to the point reads of a transaction. */
+export function rowsRead(rows: wire.Row.$Properties[], readAt: number): WireResponse {
+  return { batchGet: { rows, readAt, valid: { from: 0, until: readAt } } }
 }
 
 /** The write header of a request of any kind. */

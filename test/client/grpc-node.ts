@@ -21,11 +21,11 @@ import { serviceOptions, testIntake } from '../server/services/intake/support.ts
 export interface GrpcNodeOptions {
   /** Default: a free one. */
   readonly port?: number
-  /** Behaves as an earlier release: neither sends nor checks the cluster id header. */
-  readonly isOld?: boolean
   readonly credentials?: ServerCredentials
   /** Addresses of the cluster's nodes, for routes and `ListNodes`. */
   readonly members?: readonly string[]
+  /** Further fields of the routes. */
+  readonly routes?: wire.Routes.$Properties
 }
 
 const REJECTED = new RingKvError('UNAUTHENTICATED', 'these credentials are not valid')
@@ -52,7 +52,7 @@ export class GrpcNode {
 
   constructor(clusterId: string, options: GrpcNodeOptions) {
     this.options = options
-    const interceptors = options.isOld === true ? [] : [clusterIdInterceptor(clusterId)]
+    const interceptors = [clusterIdInterceptor(clusterId)]
     this.server = new Server({ ...SERVER_OPTIONS, interceptors })
     const service = serviceOptions(testIntake(), { clockReading: () => systemClock.wallMicros() })
     const Session = (call: ServerDuplexStream<Buffer, Buffer>): void => {
@@ -119,7 +119,8 @@ export class GrpcNode {
 
   private sessionHandler(shown: CallerCredentials): SessionHandler {
     return {
-      opened: (session) => session.pushRoutes({ full: true, nodes: this.members() }),
+      opened: (session) =>
+        session.pushRoutes({ full: true, nodes: this.members(), ...this.options.routes }),
       closed: () => undefined,
       request: (from, { id, body = '' }) => {
         const timestamp = systemClock.wallMicros()

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { RingKvError } from '../../src/base/errors.ts'
 import type { Client } from '../../src/client/api/client.ts'
-import { FakeCluster, outcomeOf } from './fake-cluster.ts'
+import { FakeCluster, outcomeOf, rowsRead } from './fake-cluster.ts'
 
 describe('client: a write whose time has run out', () => {
   const options = { timeoutMs: 1000 }
@@ -9,14 +9,14 @@ describe('client: a write whose time has run out', () => {
   let kv: Client
 
   const overrun = (): void => cluster.time.stall(options.timeoutMs)
-  const sent = (): number => cluster.arrivals.filter(({ request }) => !request.get).length
+  const sent = (): number => cluster.arrivals.filter(({ request }) => !request.batchGet).length
   const codeOf = async (call: Promise<unknown>): Promise<string> =>
     ((await outcomeOf(cluster.time, call, 2000)).error as RingKvError).code
 
   beforeEach(async () => {
     cluster = new FakeCluster(['a:1', 'b:1'])
     cluster.behaviour = ({ request, reply }) => {
-      if (request.get) reply({ get: {} })
+      if (request.batchGet) reply(rowsRead([{}], 1))
     }
     kv = await cluster.client({ actor: 'ada' })
   })

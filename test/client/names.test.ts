@@ -7,7 +7,7 @@ import type { RingKvError } from '../../src/base/errors.ts'
 import { OfflineSession, type Client } from '../../src/client/api/client.ts'
 import { resolveConnectOptions } from '../../src/client/api/options/options.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { FakeCluster, outcomeOf } from './fake-cluster.ts'
+import { FakeCluster, outcomeOf, rowsRead } from './fake-cluster.ts'
 
 const APPLIED = { written: { outcome: wire.WriteOutcome.WRITE_OUTCOME_APPLIED, timestamp: 1 } }
 
@@ -131,7 +131,7 @@ describe('client: the two names of the default keyspace', () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ request, reply }) => {
       if (request.commit) reply({ transact: { succeeded: true, timestamp: 9 } })
-      else reply({ get: { row: { key: request.get!.key!, timestamp: 1, value: { int: 1n } } } })
+      else reply(rowsRead([{ timestamp: 1, value: { int: 1n } }], 1))
     }
     const kv = await cluster.client()
     const run = kv.transact(async (tx) => {
@@ -140,7 +140,7 @@ describe('client: the two names of the default keyspace', () => {
       return [await tx.getInt('k', { keyspace: 'default' }), await tx.getInt('k')]
     })
     assert.deepEqual((await outcomeOf(cluster.time, run)).result, [3n, 3n])
-    assert.equal(cluster.arrivals.filter(({ request }) => request.get).length, 1)
+    assert.equal(cluster.arrivals.filter(({ request }) => request.batchGet).length, 1)
   })
 
   it('are the same in an offline session, including older exports', () => {

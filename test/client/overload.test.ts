@@ -5,7 +5,7 @@ import { timestamp } from '../../src/base/ids.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import type { RetryAfterDetails } from '../../src/client/wire/errors.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { FakeCluster, headerOf, outcomeOf } from './fake-cluster.ts'
+import { FakeCluster, headerOf, outcomeOf, rowsRead } from './fake-cluster.ts'
 
 const WRITTEN = { written: { outcome: 1, timestamp: 77 } }
 const TIMEOUT_MS = 2_000
@@ -224,7 +224,7 @@ describe('client: an overloaded node', () => {
     const queue = serveInOrder(cluster, () => 10_000)
     cluster.behaviour = ({ request, reply, reject }) => {
       if (request.put) queue.push(() => reply(WRITTEN))
-      if (request.get) reply({ get: { row: {}, readAt: request.get.at, keyspaceId: 1 } })
+      if (request.batchGet) reply(rowsRead([{}], 5))
       if (!request.commit) return
       ends.put(3_000)
       reject('RETRY')
@@ -295,7 +295,7 @@ describe('client: an overloaded node', () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     cluster.behaviour = ({ request, reply }) => {
-      if (request.get) reply({ get: { readAt: 5 } })
+      if (request.batchGet) reply(rowsRead([{}], 5))
       else if (request.resolve)
         reply({ resolve: { outcome: wire.ResolveResponse.Outcome.OUTCOME_ABORTED } })
       else if (request.commit) reply({ transact: { succeeded: true } })

@@ -3,22 +3,17 @@
  * only place where callbacks become promises; the layers below use none.
  */
 import { assert } from '../../base/assert.ts'
-import { hasCode, RingKvError } from '../../base/errors.ts'
-import { FEATURES, requireFeature } from '../../base/features.ts'
+import { RingKvError } from '../../base/errors.ts'
 import type { Key } from '../../base/ids.ts'
-import type { Policy } from '../../versions/version.ts'
 import type { CallInit, CallKind, Header } from '../dispatch/call.ts'
 import type { Dispatcher } from '../dispatch/dispatcher.ts'
 import { closedError, type OperationKey } from '../wire/errors.ts'
-import { shownKeyspace } from '../wire/keys.ts'
 import { onAbort, reasonOf } from './abort.ts'
 import type { AdminClient } from './admin/admin-client.ts'
 import { failedCall } from './caller-stack.ts'
-import { gatedOption, type GatedOption } from './options/gated-options.ts'
 import { keyspaceOr } from './writes/operations.ts'
 import {
   checkTimeout,
-  decodePolicy,
   encodeConsistency,
   type CallOptions,
   type ClientDefaults,
@@ -58,12 +53,8 @@ const NO_KEY = '' as Key
 export class ClientCore {
   readonly dispatcher: Dispatcher
   readonly defaults: ClientDefaults
-  /** Until this monotonic time, transactions do not ask for reservations. */
-  noReservationsUntilMs = -Infinity
   /** The `Transaction.updatedKey` of the interactive commits in flight. */
   readonly committing = new Set<string>()
-  /** The highest cluster version that a node has reported; 0 = none was asked. */
-  private clusterVersion = 0
   private readonly dialAdmin: AdminDialer | undefined
 
   constructor(dispatcher: Dispatcher, defaults: ClientDefaults, dialAdmin?: AdminDialer) {
@@ -103,28 +94,11 @@ export class ClientCore {
     )
   }
 
-  /** Spares later writes the request for a version that a node has reported. */
-  noteClusterVersion(version: number): void {
-    this.clusterVersion = Math.max(this.clusterVersion, version)
-  }
-
   /** The caller must close the result. */
   openAdmin(timeoutMs: number): AdminSession {
     if (this.dispatcher.isClosed) throw closedError()
     assert(this.dialAdmin !== undefined, 'this client has no connection to the Admin service')
     return this.dialAdmin(timeoutMs)
-  }
-
-  /** The conflict policy of a keyspace, from a node before release 0.10.0. */
-  async policyOf(keyspace: string): Promise<Policy> {
-    const policy =
-      this.dialAdmin && (await lookUpPolicy(this.openAdmin(this.defaults.timeoutMs), keyspace))
-    if (policy !== undefined) return policy
-    throw new RingKvError(
-      'UNIMPLEMENTED',
-      "reading back a write with an outdated context needs the keyspace's conflict policy: pass " +
-        'onConflict with the write, or upgrade the nodes to RingKV 0.10.0',
-    )
   }
 
   /** The consistency fields of a read request. They guarantee read-your-writes for this client. */
@@ -146,14 +120,6 @@ export class ClientCore {
         this.dispatcher.ids.acknowledge(invocation.header.id)
       }
       return Promise.reject(reasonOf(signal))
-    }
-    if (invocation.header !== undefined) {
-      const option = gatedOption(invocation.request, this.defaults.actor)
-      if (option !== undefined && this.clusterVersion < FEATURES[option.feature].since) {
-        return this.requireOption(option, invocation.header, deadlineMs, signal).then(() =>
-          this.invoke(invocation, deadlineMs, signal, decode),
-        )
-      }
     }
     return new Promise<Result>((resolve, reject) => {
       const call = this.dispatcher.submit({
@@ -204,41 +170,6 @@ export class ClientCore {
       const stopOnClose = dispatcher.onClose(() => end(closedError()))
       const stopOnAbort = signal && onAbort(signal, () => end(reasonOf(signal)))
     })
-  }
-
-  /** Asks a node for the cluster version. If this throws, the write with `header` is never sent. */
-  private async requireOption(
-    { feature, what }: GatedOption,
-    header: Header,
-    deadlineMs: number,
-    signal: AbortSignal | undefined,
-  ): Promise<void> {
-    try {
-      const version = await this.invoke(
-        { kind: 'read', request: { begin: {} } },
-        deadlineMs,
-        signal,
-        ({ begin }) => begin?.clusterVersion ?? 0,
-      )
-      requireFeature({ clusterVersion: { number: version } }, feature, what)
-      this.noteClusterVersion(version)
-    } catch (error) {
-      this.dispatcher.ids.acknowledge(header.id)
-      throw error
-    }
-  }
-}
-
-/** Undefined if the user may not list keyspaces. */
-async function lookUpPolicy(admin: AdminSession, keyspace: string): Promise<Policy | undefined> {
-  try {
-    const { keyspaces } = await admin.call('ListKeyspaces')
-    return decodePolicy(keyspaces.find(({ name }) => name === shownKeyspace(keyspace))?.policy)
-  } catch (error) {
-    if (hasCode(error, 'PERMISSION_DENIED')) return undefined
-    throw error
-  } finally {
-    admin.close()
   }
 }
 

@@ -202,7 +202,6 @@ export class Client implements AsyncDisposable {
    *   types.
    * @throws `INVALID_ARGUMENT` for a bad name, pointer or rule, a nested prefix, or too many
    *   indexes.
-   * @throws `UNIMPLEMENTED` below cluster version 10, or 11 if a field has a type.
    */
   async defineCollection<
     T extends object = JsonObject,
@@ -281,7 +280,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Like `get`, but also returns a context if the key has no value. A write with that context
-   * detects a concurrent creation, and merges two new objects or lists. Needs cluster version 9.
+   * detects a concurrent creation, and merges two new objects or lists.
    */
   read<V = Value>(key: KeyInput, options: ReadOptions = {}): Promise<Reading<V>> {
     return guard(() => {
@@ -397,7 +396,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Returns one page of matching rows in key order, and a cursor for the next page. All pages of a
-   * scan read the same snapshot. Needs cluster version 9.
+   * scan read the same snapshot.
    * @throws `INVALID_ARGUMENT` if the cursor is damaged, or belongs to another scan or cluster.
    * @throws `KEYSPACE_UNKNOWN` if the cursor belongs to another keyspace, or to a replaced one.
    * @throws `SNAPSHOT_TOO_OLD` if the cursor is older than the keyspace's retention. Continue with
@@ -414,7 +413,7 @@ export class Client implements AsyncDisposable {
   /**
    * Returns one page of a collection's documents in the order of an index, and a cursor for the
    * next page. Each page has its own timestamp, so a document whose indexed field changes
-   * between pages can appear twice or be skipped. Needs cluster version 10.
+   * between pages can appear twice or be skipped.
    * @throws `NOT_FOUND` if there is no such collection or index.
    * @throws `INVALID_ARGUMENT` if the filter does not fit the index, or the cursor is damaged or
    *   belongs to another query.
@@ -622,7 +621,7 @@ export class Client implements AsyncDisposable {
   /**
    * Deletes all keys with a prefix, in all partitions. This is not atomic: each batch of up to 500
    * keys of one shard is, but readers can see the prefix partly deleted, and keys that are created
-   * meanwhile may remain. After an error, call it again. Needs cluster version 9.
+   * meanwhile may remain. After an error, call it again.
    * @throws `KEY_INVALID` if the prefix is empty.
    */
   async deletePrefix(

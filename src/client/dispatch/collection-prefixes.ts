@@ -40,8 +40,7 @@ export class CollectionPrefixes {
   applyDefinition(info: wire.CollectionInfo.$Properties): void {
     const { name, prefix } = collectionDigest(info.name ?? '', info.prefix ?? new Uint8Array(0))
     const id = idOf(info.keyspace ?? '', name)
-    // A node before release 0.12.0 reports no version, so its answer counts as the newest so far.
-    this.learn(id, prefix, info.mapVersion || (this.known.get(id)?.mapVersion ?? 0))
+    this.learn(id, prefix, info.mapVersion ?? 0)
     const known = this.known.get(id)!
     if (known.prefix === prefix) known.bytes = new Uint8Array(info.prefix ?? [])
   }

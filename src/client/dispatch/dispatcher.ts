@@ -41,7 +41,7 @@ import { LastMarks } from './last-marks.ts'
 import { OpenCalls } from './open-calls.ts'
 import { Routes } from './routes.ts'
 import { SessionPool, type PoolOptions, type SessionSlot } from './session-pool.ts'
-import type { WireResponse } from './session.ts'
+import type { WireResponse, WireRoutes } from './session.ts'
 import type { Tracer } from './tracer.ts'
 
 /** Interval between deadline checks, in milliseconds. */
@@ -156,7 +156,7 @@ export class Dispatcher implements CallOwner {
         suspect: () => this.onSuspect(),
         foreign: () => this.onForeignNode(),
         clock: (reading) => this.clusterClock.merge(reading),
-        routes: (routes) => this.routes.apply(routes),
+        routes: (routes) => this.onRoutes(routes),
         addresses: () => this.routes.addresses(),
         isWanted: (address) => options.seeds.includes(address) || this.routes.hasAddress(address),
       },
@@ -265,7 +265,8 @@ export class Dispatcher implements CallOwner {
   submit(init: CallInit): Call {
     const call = new Call(this, init)
     this.openCalls.add(call)
-    if (this.closed) this.scheduler.endOfTurn(() => this.giveUp(call, closedError()))
+    const refusal = this.closed ? closedError() : this.routes.versionError()
+    if (refusal !== undefined) this.scheduler.endOfTurn(() => this.giveUp(call, refusal))
     else {
       this.sweeper ??= this.scheduler.every(SWEEP_MS, () => this.sweep())
       this.send(call, undefined)
@@ -420,8 +421,7 @@ export class Dispatcher implements CallOwner {
     call.attempt.slot = slot
     this.pool.requestSent(slot, call.isLongPoll)
     if (request.reserve) slot.window.countReservations(1)
-    if (header !== undefined && this.routes.clusterVersion >= FEATURES.lastMarks.since)
-      this.lastMarks.sent(slot.address, header)
+    if (header !== undefined) this.lastMarks.sent(slot.address, header)
     call.onSent?.(slot.address)
     return true
   }
@@ -490,6 +490,14 @@ export class Dispatcher implements CallOwner {
 
   private sendParked(): void {
     for (const call of this.parked.splice(0)) this.send(call, undefined)
+  }
+
+  /** A node that was still starting at `connect` reports the cluster's version only now. */
+  private onRoutes(routes: WireRoutes): void {
+    this.routes.apply(routes)
+    const error = this.routes.versionError()
+    if (error === undefined) return
+    for (const call of this.openCalls.expired(Infinity)) this.giveUp(call, error)
   }
 
   /** Fails parked calls before their deadline if every address belongs to another cluster. */

@@ -4,7 +4,9 @@
  * correctness. Nodes learn of a new leader at different times, a partitioned node last, so the hint
  * with the greater term wins.
  */
+import { rejectionError, type RingKvError } from '../../base/errors.ts'
 import { keyspaceId, TOKEN_END, type Key, type KeyspaceId } from '../../base/ids.ts'
+import { OLDEST_SERVED, RELEASE, softwareOf } from '../../base/release.ts'
 import { tokenOf, type PartitionRule } from '../../model/token.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { CollectionPrefixes } from './collection-prefixes.ts'
@@ -80,6 +82,21 @@ export class Routes {
     this.collections.applyRoutes(update)
     this.ring = [...this.shards.values()].sort((left, right) => left.start - right.start)
     this.leaders = new Set(this.ring.map(({ leader }) => this.nodes.get(leader)))
+  }
+
+  /**
+   * The error for a cluster below the oldest version that is served, whose nodes would ignore
+   * fields of requests. A node that is starting or migrating lists no shards, so it is waited for.
+   */
+  versionError(): RingKvError | undefined {
+    if (this.clusterVersion >= OLDEST_SERVED || this.ring.length === 0) return undefined
+    const found = this.clusterVersion === 0 ? 'is older' : `is at version ${this.clusterVersion}`
+    return rejectionError(
+      'UNIMPLEMENTED',
+      `this client requires cluster version ${OLDEST_SERVED}, but the cluster ${found}: ` +
+        `upgrade its nodes to RingKV ${softwareOf(RELEASE, OLDEST_SERVED)} or newer and run "kvctl cluster finalize", ` +
+        'or use a client of the release that the nodes run',
+    )
   }
 
   /** Address of the node that leads every shard; `undefined` = none is known to. */

@@ -12,7 +12,7 @@ import { lockKeyOf, type LockOptions } from './lock.ts'
 
 /**
  * Elects one leader among the clients that campaign, and tells others which it is. `Value` is what
- * a leader publishes, such as its address: any JSON value. Needs cluster version 9.
+ * a leader publishes, such as its address: any JSON value.
  */
 export class Election<Value = JsonData> {
   private readonly key: LockKey

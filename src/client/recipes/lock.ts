@@ -41,7 +41,7 @@ export function lockKeyOf(kv: Client, name: KeyInput, options: LockOptions): Loc
 
 /**
  * A distributed lock with automatic renewal and a fencing token. It is not reentrant, and waiters
- * are not served in order. Needs cluster version 9.
+ * are not served in order.
  */
 export class Lock {
   private readonly key: LockKey

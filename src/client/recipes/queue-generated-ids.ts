@@ -1,6 +1,6 @@
 /**
  * Generated ids: 32 hexadecimal digits, which are the job's first due time, a fixed marker and a
- * random part. Release 0.10 writes no marker, and the ids of release 0.9 are all random.
+ * random part. Stored jobs may also have ids without the marker, or ids that are all random.
  *
  * A job with such an id can only be found by a search once it has left its first key. An id of the
  * caller's can have the same form, such as an MD5 digest, and adding it must not cost a search.

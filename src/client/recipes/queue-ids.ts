@@ -5,8 +5,8 @@
  * ready key. The acknowledgment gives it a TTL, after which the id is free. A generated id has no
  * key, and starts with its job's first due time instead (queue-generated-ids.ts).
  *
- * Both are only hints. A claim does not update them, and clients of release 0.9 move and finish
- * jobs without knowing of them. A job that is not where its hint says is therefore searched for.
+ * Both are only hints. A claim does not update them, and stored jobs may have been moved or
+ * finished without them. A job that is not where its hint says is therefore searched for.
  */
 import { describeTyped } from '../../base/describe-value.ts'
 import { invalid } from '../../base/errors.ts'
@@ -52,7 +52,7 @@ export async function isTaken(
     )
     return jobs.some((job) => job !== undefined)
   }
-  // A worker of release 0.9 does not record when it acknowledges a job. It was due by then.
+  // The time of the acknowledgment may not be recorded. The job was due by then.
   const { due = 0, keepIdMs = 0 } = stored ?? {}
   if (keepIdMs > 0 && runtime.clusterTime() < due + keepIdMs * 1000) return true
   return (await findIn(context, tx, id)) !== undefined
@@ -72,7 +72,7 @@ export async function findJob(context: QueueContext, id: string): Promise<Candid
   for await (const row of kv.scan({ ...keys.range(keys.active), at })) {
     if ((row.value as Partial<JobRecord> | null)?.id === id) return jobAt(row.key, row)
   }
-  // Even an id that looks unused: a client of release 0.9 may just have generated it.
+  // Even an id that looks unused: a stored job may have an id that is all random.
   const suffix = orderedKey('', id)
   for await (const { key } of kv.scan({ ...keys.range(keys.ready), at, keysOnly: true })) {
     if (key.endsWith(suffix)) return read(key)
@@ -118,7 +118,7 @@ export async function cancelJob(
   }
 }
 
-/** Restores the field that marks an id of the caller's, which a worker of release 0.9 drops. */
+/** Restores the field that marks an id of the caller's, which a stored job may lack. */
 export async function withKeepTime({ kv, keys }: QueueContext, job: JobRecord): Promise<JobRecord> {
   if (job.keepIdMs !== undefined || firstDueOf(job.id) !== undefined) return job
   const stored = idRecordOf(await kv.get(keys.idKey(job.id), keys.scope))

@@ -69,8 +69,8 @@ export interface WriteResult<V = Value> {
   /**
    * The context for a next write that is based on the value that this one sent. If something else
    * was stored (a merged value, `LOST`, any edit), or a retry no longer finds the version, that
-   * write fails with `CONFLICT`: continue from `stored`, or read the key. It is absent below
-   * cluster version 9, and without the `read` permission.
+   * write fails with `CONFLICT`: continue from `stored`, or read the key. It is absent
+   * without the `read` permission.
    */
   readonly context?: Uint8Array
   /**

@@ -17,10 +17,10 @@ import type { Scheduler, Timer } from '../../base/clock.ts'
 import { ERROR_TABLE, invalid, RingKvError } from '../../base/errors.ts'
 import { dial, REQUEST_BYTES_MAX } from '../grpc/channel.ts'
 import { withBearerToken } from '../grpc/caller.ts'
-import { clusterOfNode } from '../grpc/cluster-id.ts'
+import { clusterIn } from '../grpc/cluster-id.ts'
 import type { Connection } from '../grpc/connection.ts'
 import { useDirectClientFrames } from '../grpc/direct-frames.ts'
-import { isSecure, joinChunksIn } from '../grpc/grpc-internals.ts'
+import { joinChunksIn } from '../grpc/grpc-internals.ts'
 import { FrameQueue } from '../grpc/frame-queue.ts'
 import { encodeError } from '../wire/error-codec.ts'
 import { wire } from '../wire/protobuf.ts'
@@ -241,12 +241,10 @@ class GrpcSession implements ClientSession {
       this.opened()
       return
     }
-    clusterOfNode(this.client, headers, isSecure(this.credentials))
-      .then((id) => (this.ended ? undefined : cluster.admit(this.address, id)))
-      .then(
-        () => this.opened(),
-        (error: unknown) => this.fail((error as Error).message, true),
-      )
+    cluster.admit(this.address, clusterIn(headers)).then(
+      () => this.opened(),
+      (error: unknown) => this.fail((error as Error).message, true),
+    )
   }
 
   private opened(): void {

@@ -17,20 +17,12 @@ describe('the prefixes of collections that a client has seen', () => {
     prefixes.applyRoutes({ mapVersion, keyspaces: [{ name: keyspace, collections }] })
   }
 
-  it('ignore a lagging node, an older release and another keyspace', () => {
+  it('ignore a lagging node, routes without collections and another keyspace', () => {
     const held = open('new:', 8)
     push('old:', 7)
     prefixes.applyRoutes({ keyspaces: [{ name: 'shop' }] })
     push('other:', 9, 'test')
     assert.equal(held.isReplaced(), false)
     assert.equal(open('old:', 7).isReplaced(), true)
-  })
-
-  it('take a definition without a version for the newest, until newer routes arrive', () => {
-    const first = open('a:', 5)
-    const second = open('b:', 0)
-    assert.deepEqual([first.isReplaced(), second.isReplaced()], [true, false])
-    push('a:', 9)
-    assert.deepEqual([first.isReplaced(), second.isReplaced()], [false, true])
   })
 })

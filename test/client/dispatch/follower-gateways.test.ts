@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
 import { keyOfText } from '../../../src/base/ids.ts'
 import type { WireRequest } from '../../../src/client/dispatch/session.ts'
+import { OLDEST_SERVED } from '../../../src/base/release.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { FakeCluster } from '../fake-cluster.ts'
 
@@ -17,6 +18,7 @@ describe('client: followers as gateways', () => {
     cluster = new FakeCluster(ADDRESSES)
     cluster.routes = {
       full: true,
+      clusterVersion: OLDEST_SERVED,
       nodes: ADDRESSES.map((address, at) => ({ id: at + 1, address })),
       shards: [{ shard: 1, start: 1, leader: 1, replicas: [1, 2, 3] }],
       keyspaces: [{ id: 1, name: 'default' }],

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { keyOfText, keyspaceId } from '../../../src/base/ids.ts'
 import { tokenOf } from '../../../src/model/token.ts'
 import { Routes } from '../../../src/client/dispatch/routes.ts'
+import { OLDEST_SERVED } from '../../../src/base/release.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import type { WireRoutes } from '../../../src/client/dispatch/session.ts'
 import { FakeCluster, FakeNode, outcomeOf } from '../fake-cluster.ts'
@@ -11,6 +12,7 @@ const APPLIED = wire.WriteOutcome.WRITE_OUTCOME_APPLIED
 const HALF = 2 ** 31
 const ROUTES: WireRoutes = {
   full: true,
+  clusterVersion: OLDEST_SERVED,
   nodes: [
     { id: 1, address: 'a:1' },
     { id: 2, address: 'b:1' },

@@ -105,14 +105,6 @@ export const CHANGE_FEED: MutantGroup = {
       caughtBy: { tests: ['test/server/gateway/watch/watch-options.test.ts'] },
     },
     {
-      name: 'ignored-watch-option-accepted',
-      rule: 'the SDK discards the response of a node that ignored a watch option',
-      where: 'src/client/api/reads/watch.ts',
-      find: '    checkConfirmed(this.request, response)\n',
-      put: '',
-      caughtBy: { tests: ['test/client/api/reads/watch.test.ts'] },
-    },
-    {
       name: 'revert-overwrites-newer-write',
       rule: 'a revert skips a key that changed after the plan',
       where: 'src/revert/revert-writer.ts',

@@ -33,12 +33,12 @@ export const OUTCOMES_GROUP: MutantGroup = {
       caughtBy: { tests: [CONDITIONAL] },
     },
     {
-      name: 'late-enqueue-resolves-committed',
-      rule: 'the SDK checks the branch of a conditional write where the cluster does not',
+      name: 'other-branch-resolves-committed',
+      rule: 'an operation that names its branch has committed only if that branch ran',
       where: 'src/client/api/writes/resolve.ts',
-      find: "if (!hasWritten) return { outcome: 'aborted' }",
-      put: 'void hasWritten',
-      caughtBy: { tests: [CONDITIONAL] },
+      find: "succeeded !== (branch === 'then')",
+      put: 'false',
+      caughtBy: { tests: ['test/client/api/transactions/transact.test.ts'] },
     },
     {
       name: 'reused-id-taken-for-a-retry',

@@ -35,14 +35,6 @@ export const SCANS: MutantGroup = {
       caughtBy: CLUSTER_TESTS,
     },
     {
-      name: 'reverse-scan-not-confirmed',
-      rule: 'the SDK rejects the response of a node that ignored the direction of a scan',
-      where: 'src/client/api/reads/scan-request.ts',
-      find: 'if (request.reverse !== true || response?.reverse === true) return',
-      put: 'if (request.reverse !== true || response?.reverse !== null) return',
-      caughtBy: { tests: ['test/client/api/reads/scan.test.ts'] },
-    },
-    {
       name: 'cursor-changes-direction',
       rule: 'a cursor continues a scan only in its own direction',
       where: 'src/server/gateway/codec/read-codec.ts',

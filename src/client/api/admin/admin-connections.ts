@@ -8,8 +8,7 @@ import { inTime } from '../../../base/sleep.ts'
 import { VERSION } from '../../../base/version.ts'
 import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { dial } from '../../../net/grpc/channel.ts'
-import { isSecure } from '../../../net/grpc/grpc-internals.ts'
-import { clusterOfNode, expectCluster } from '../../../net/grpc/cluster-id.ts'
+import { clusterIn, expectCluster } from '../../../net/grpc/cluster-id.ts'
 import type { Connection } from '../../../net/grpc/connection.ts'
 import { ADMIN_SERVICE, KV_SERVICE, type Method } from '../../../net/grpc/services.ts'
 import { withBearerToken } from '../../../net/grpc/caller.ts'
@@ -191,9 +190,7 @@ export class AdminConnections {
     const session = this.shared?.connections.get(address)
     const shared = isUsable(session) ? session!.connection.share() : undefined
     const connection = shared ?? dial(address, credentials, WINDOW_BYTES)
-    const verified = shared
-      ? Promise.resolve()
-      : this.verify(address, connection, isSecure(credentials))
+    const verified = shared ? Promise.resolve() : this.verify(address, connection)
     const link = { connection, credentials, verified, calls: new Set<AbortController>() }
     verified.catch(() => this.drop(address, link))
     this.links.set(address, link)
@@ -213,10 +210,10 @@ export class AdminConnections {
     if (this.open.delete(link)) link.connection.destroy()
   }
 
-  private async verify(address: string, connection: Connection, hasTls: boolean): Promise<void> {
+  private async verify(address: string, connection: Connection): Promise<void> {
     let id: string | undefined
     try {
-      id = await clusterOfNode(connection, await sessionHeaders(connection), hasTls)
+      id = clusterIn(await sessionHeaders(connection))
     } catch (error) {
       this.cluster.unreachable(address)
       throw error

@@ -127,17 +127,15 @@ export class BackupClient {
   }
 
   /**
-   * The `ScanDigest` of a keyspace, read from the shard leaders. Undefined if a node is too old to
-   * compute it. Throws like `exportPage`.
+   * The `ScanDigest` of a keyspace, read from the shard leaders. Throws like `exportPage`.
    */
-  async digest(keyspace: number, at: number): Promise<RowTotals | undefined> {
+  async digest(keyspace: number, at: number): Promise<RowTotals> {
     const tally = new RowTally()
     const range = { start: 0, end: TOKEN_END }
     let cursor: string | undefined
     do {
       const request = { ...exportRequest({ keyspace, at, range, cursor }), digestOnly: true }
       const response = await this.call('ExportRows', request)
-      if (!response.digest) return undefined
       tally.addTotals(response.digest as RowTotals)
       cursor = cursorText(response.cursor)
     } while (cursor !== undefined)

@@ -10,11 +10,7 @@ import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, keyString } from '../../../base/ids.ts'
 import type { AdminFields, AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
-import {
-  decodeIndexInfo,
-  encodeIndex,
-  explainRefusal,
-} from '../../../net/wire/index-definitions.ts'
+import { decodeIndexInfo, encodeIndex } from '../../../net/wire/index-definitions.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { isDocument } from '../../wire/documents.ts'
 import { toKeyBound, type KeyInput } from '../../wire/keys.ts'
@@ -130,8 +126,6 @@ export async function defineCollection(
     const { collection, mapVersion, warnings } = await call('DefineCollection', {
       ...target,
       ...definition,
-    }).catch((error: unknown) => {
-      throw explainRefusal(error, definition.indexes)
     })
     for (const warning of warnings.filter((text) => !warned.has(text))) {
       warned.add(warning)

@@ -152,7 +152,7 @@ const COUNT_KEYS = new KnownKeys<CountKeysOptions>('the options of a count witho
  * `delete` then return nothing, and `transact` throws the errors that depend on stored values.
  *
  * Once the collection has been defined again with another prefix, a method fails with `NOT_FOUND`
- * unless its documents have both prefixes. Nodes before release 0.12.0 do not report the change.
+ * unless its documents have both prefixes.
  */
 export class Collection<T extends object = JsonObject, Indexes extends AnyIndexes = AnyIndexes> {
   /** The collection's name. */

@@ -35,6 +35,8 @@ const ADMIN_ADDRESSES_MAX = 8
  * @throws `WRONG_CLUSTER` if only nodes of another cluster respond, or the addresses belong to
  *   different clusters.
  * @throws `UNAUTHENTICATED` if the password or certificate is rejected.
+ * @throws `UNIMPLEMENTED` if the cluster is too old for this client. The message says how to
+ *   upgrade it; `connectAdmin` still works.
  * @throws `INVALID_ARGUMENT` for a malformed address or option. An error about a `tls` file names
  *   the file.
  */
@@ -86,6 +88,9 @@ export async function connect(
   }
   try {
     await firstSession(dispatcher, cluster, addresses, connectTimeoutMs, signal)
+    // The frame that opens a session has the routes.
+    const tooOld = dispatcher.routes.versionError()
+    if (tooOld !== undefined) throw tooOld
   } catch (error) {
     await dispatcher.close()
     if (!hasCode(error, 'NO_QUORUM')) throw error

@@ -5,10 +5,6 @@
  * A query that reads at or above `floor` includes every change that the feed has delivered or
  * skipped, and the feed delivers all later ones. Dropping an index produces no event, so the feed
  * also polls the collection's definition.
- *
- * Nor is there an event when the nodes stop using the index order of release 0.10.0. While results
- * may have that order, each poll therefore runs one query of their index again. The first result
- * with the current order makes the others run too.
  */
 import { backoffMs } from '../../../base/backoff.ts'
 import type { Index } from '../../../model/collections.ts'
@@ -37,9 +33,6 @@ export interface FeedTarget {
 }
 
 export interface FeedListener {
-  readonly indexName: string
-  /** It would run at once if it were invalidated. */
-  readonly isWaiting: boolean
   /** @param document undefined if the key was deleted, or has another type */
   changed(key: Key, timestamp: number, document: Value | undefined): void
   /** Changes may have been skipped. */
@@ -65,8 +58,6 @@ export class CollectionFeed {
   private readonly core: ClientCore
   private readonly target: FeedTarget
   private readonly listeners = new Set<FeedListener>()
-  /** By index name, those whose result may have the old order. The oldest result is first. */
-  private readonly unconfirmed = new Map<string, Set<FeedListener>>()
   private readonly stop = new AbortController()
   private readonly polled: Polled
   private lookup: Promise<void> | undefined
@@ -100,19 +91,7 @@ export class CollectionFeed {
   leave(listener: FeedListener): void {
     this.listeners.delete(listener)
     this.interests.delete(listener)
-    this.unconfirmed.get(listener.indexName)?.delete(listener)
     if (this.listeners.size === 0) this.stop.abort()
-  }
-
-  /** Records whether a listener's new result is known to have the current order. */
-  noteOrder(listener: FeedListener, isCurrent: boolean): void {
-    const { indexName } = listener
-    const others = this.unconfirmed.get(indexName) ?? new Set()
-    others.delete(listener)
-    if (isCurrent) {
-      this.unconfirmed.delete(indexName)
-      for (const other of others) other.invalidate()
-    } else this.unconfirmed.set(indexName, others.add(listener))
   }
 
   /** Undefined is no proof that the index is gone: the node that was asked may lag. */
@@ -155,8 +134,6 @@ export class CollectionFeed {
         await this.lookUp()
       }
       for (const listener of this.listeners) listener.checkIndex()
-      for (const listeners of this.unconfirmed.values())
-        [...listeners].find(({ isWaiting }) => isWaiting)?.invalidate()
     }
   }
 

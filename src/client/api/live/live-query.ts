@@ -37,8 +37,7 @@ interface Change {
 }
 
 export class LiveQuery implements FeedListener {
-  readonly indexName: string
-  isWaiting = false
+  private readonly indexName: string
   private readonly core: ClientCore
   private readonly prefix: Key
   private readonly request: QueryRequest
@@ -73,7 +72,6 @@ export class LiveQuery implements FeedListener {
     const { core } = this
     const { dispatcher } = core
     const { signal } = this.stop
-    this.isWaiting = true
     while (!this.isStale && !signal.aborted) {
       const leftMs = (this.expiry - dispatcher.clusterClock.now()) / 1000
       if (leftMs <= 0) break
@@ -83,7 +81,6 @@ export class LiveQuery implements FeedListener {
         this.woken(),
       )
     }
-    this.isWaiting = false
     const pauseMs = this.nextRunMs - dispatcher.nowMs()
     if (pauseMs > 0) await core.pause(pauseMs, signal)
     for (let failures = 1; ; failures++) {
@@ -164,7 +161,6 @@ export class LiveQuery implements FeedListener {
     const snapshot = await querySnapshot(core, request, floor, this.stop.signal)
     this.remember(snapshot)
     this.listenTo(this.interest())
-    feed.noteOrder(this, snapshot.hasCurrentOrder)
     this.pending = undefined
     if (pending.some((change) => this.isAffectedBy(change))) this.invalidate()
     return snapshot
@@ -191,12 +187,8 @@ export class LiveQuery implements FeedListener {
     this.expiry = rows.reduce((first, { expiry }) => Math.min(first, expiry || Infinity), Infinity)
     this.end = undefined
     if (rows.length < this.request.limit!) return
-    // The last row need not be the furthest while nodes still use the order of release 0.10.0.
-    const positions = rows.map(({ keyBytes, value }) =>
-      this.index?.filter.positionOf(keyOfBytes(keyBytes), storedDocument(value)),
-    )
-    if (!positions.includes(undefined))
-      this.end = positions.sort().at(this.request.reverse ? 0 : -1)
+    const { keyBytes, value } = rows.at(-1)!
+    this.end = this.index?.filter.positionOf(keyOfBytes(keyBytes), storedDocument(value))
   }
 
   private isAffectedBy({ key, timestamp, position }: Change): boolean {

@@ -33,10 +33,7 @@ export function read<Result>(
 /** The timestamp of a new snapshot. */
 export function beginSnapshot(call: Call): Promise<number> {
   const begin = { floor: call.core.dispatcher.newestTimestamp }
-  return read(call, { begin }, undefined, (response) => {
-    call.core.noteClusterVersion(response.begin?.clusterVersion ?? 0)
-    return response.begin?.timestamp ?? 0
-  })
+  return read(call, { begin }, undefined, (response) => response.begin?.timestamp ?? 0)
 }
 
 /** The version of each key at the timestamp `at`, by `idOf`. */

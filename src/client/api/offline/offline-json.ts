@@ -186,7 +186,7 @@ export function fromJson(text: string, named?: string): OfflineState {
   const { data, error } = schema.safeParse(json)
   if (data === undefined) throw damaged(z.prettifyError(error))
   const { actor, clusterId, clock } = data
-  // Releases before 0.15.0 wrote "default" for a session without a keyspace.
+  // An export in format 1 may have "default" for a session without a keyspace.
   const isOlderDefault = data.format === 1 && data.keyspace === DEFAULT_KEYSPACE_NAME
   const own = isOlderDefault && named !== undefined ? '' : data.keyspace
   const keyspace = named === undefined ? own : canonicalKeyspace(named)

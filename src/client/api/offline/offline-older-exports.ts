@@ -1,9 +1,9 @@
 /**
- * Exports in format 1, of releases before 0.16.0. Their edits have no ids, and their commits left
+ * Exports in format 1. Their edits have no ids, and their commits left
  * no receipts. Each edit gets a writer of its own, a hash on which all exports agree. Whether the
- * older SDK has stored it shows only in the actor's counter in the key's clock:
+ * exporting SDK has stored it shows only in the actor's counter in the key's clock:
  *
- * | the counter | the older SDK stored |
+ * | the counter | the exporting SDK stored |
  * | --- | --- |
  * | is the date of an edit, in the head or (for the last) in history | the edits up to that one |
  * | has not moved since the fetch | nothing |
@@ -110,7 +110,7 @@ export function hasOlderEdits({ log }: KeyState): boolean {
 }
 
 /**
- * Receipts for the edits that the older SDK has stored; undefined if that is unknown.
+ * Receipts for the edits that the exporting SDK has stored; undefined if that is unknown.
  * @param followsReceipt whether this SDK has stored the edits before the log, which shows that the
  *   older one had not stored the log, and no longer can
  */
@@ -163,7 +163,7 @@ async function* countersOf(
     const { clock, prunedDot, value } = version
     const own = counterOf(clock, actor) || (prunedDot?.actor === actor ? prunedDot.counter : 0)
     const isBase = version.timestamp <= state.base.timestamp
-    // Below cluster version 12, a counter that its own write has pruned shows only here.
+    // A version without `prunedDot` shows only here that its write pruned its own counter.
     mayBePruned ||= state.log.some(({ date }) => date === clock.dropped)
     if (isBase ? !mayBePruned : own > 0) yield own
     bytes += value === undefined ? 0 : valueBytes(value)

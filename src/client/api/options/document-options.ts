@@ -34,8 +34,7 @@ export interface PatchOptions extends WriteOptions {
    */
   readonly omitValue?: boolean
   /**
-   * Fail with `NOT_FOUND` if the key has no value, instead of patching `{}`. Needs cluster version
-   * 10. Default: false.
+   * Fail with `NOT_FOUND` if the key has no value, instead of patching `{}`. Default: false.
    */
   readonly ifExists?: boolean
 }

@@ -110,7 +110,7 @@ export interface ReadOptions extends KeyspaceOptions {
 /** Names the author of a call's writes. */
 export interface ActorOption {
   /**
-   * The author to record, at most 64 bytes. Needs cluster version 9. Default: the `actor` option of
+   * The author to record, at most 64 bytes. Default: the `actor` option of
    * `connect`.
    */
   readonly actor?: string
@@ -123,7 +123,7 @@ export interface WriteOptions extends KeyspaceOptions, ActorOption {}
 export interface IncrementOptions extends WriteOptions {
   /**
    * Time to live in milliseconds if this increment creates the value. An existing value keeps its
-   * expiry. Needs cluster version 9. Default: none.
+   * expiry. Default: none.
    */
   readonly ttlMs?: number
 }
@@ -169,8 +169,8 @@ export interface PutOptions extends OverwriteOptions {
   /** Fail with `CONFLICT`, reason `EXISTS`, if the key has a value. Default: false. */
   readonly ifAbsent?: boolean
   /**
-   * Time to live in milliseconds of cluster time; above 0. It counts from the write's timestamp, or
-   * below cluster version 8 from the call. Default: the value never expires.
+   * Time to live in milliseconds of cluster time; above 0. It counts from the write's timestamp.
+   * Default: the value never expires.
    */
   readonly ttlMs?: number
   /**
@@ -180,7 +180,7 @@ export interface PutOptions extends OverwriteOptions {
   readonly expiry?: number | Date
   /**
    * With `ownDots`: keep the expiry of the stored value. `expiry` then applies only if the key has
-   * no value, or below cluster version 8. Default: false.
+   * no value. Default: false.
    */
   readonly keepExpiry?: boolean
   /**

@@ -33,7 +33,7 @@ export interface KeyVersion<V = Value> {
   readonly author: string
   /** Expiry time, in microseconds since 1970; 0 means never. */
   readonly expiry: number
-  /** The version's vector clock; absent if the node is older than release 0.15.0. */
+  /** The version's vector clock; absent if a node of release 0.14 responds. */
   readonly clock?: VectorClock
 }
 

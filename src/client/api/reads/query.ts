@@ -111,10 +111,7 @@ export interface IndexName {
 }
 
 export type QueryRequest = wire.QueryRequest.$Properties
-export interface QuerySnapshot extends Pick<QueryPage, 'rows' | 'readAt'> {
-  /** False if the rows may be in the order of release 0.10.0. */
-  readonly hasCurrentOrder: boolean
-}
+export type QuerySnapshot = Pick<QueryPage, 'rows' | 'readAt'>
 
 /** The shard of `key` serves the read. Without one, any node does. */
 export type ReadRoute = Pick<Invocation, 'key'> & { readonly keyspace: string }
@@ -272,14 +269,9 @@ export async function querySnapshot(
 ): Promise<QuerySnapshot> {
   const floor = Math.max(least, core.dispatcher.newestWriteTimestamp)
   const rows: KeyedEntry[] = []
-  let [cursor, readAt, hasCurrentOrder] = [new Uint8Array(), 0, true]
+  let [cursor, readAt] = [new Uint8Array(), 0]
   const take = (page: wire.QueryResponse.$Properties): void => {
-    if ((readAt ||= page.readAt!) !== page.readAt) {
-      const message =
-        'a live query whose result takes several requests requires RingKV 0.11.0 on every node: lower its limit'
-      throw new RingKvError('UNIMPLEMENTED', message)
-    }
-    hasCurrentOrder &&= page.currentOrder === true
+    readAt = page.readAt!
     rows.push(...(page.rows ?? []).map(decodeKeyedRow))
     cursor = new Uint8Array(page.cursor ?? [])
   }
@@ -289,7 +281,7 @@ export async function querySnapshot(
     const invocation = { kind: 'read', request: query, ...routeOf(request) } as const
     await core.invoke(invocation, core.deadline({}), signal, (response) => take(response.query!))
   } while (cursor.length > 0 && rows.length < request.limit!)
-  return { rows, readAt, hasCurrentOrder }
+  return { rows, readAt }
 }
 
 export function pageLimit({ limit }: QueryOptions): number {

@@ -5,7 +5,7 @@ import { wire } from '../../../net/wire/protobuf.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../../wire/entries.ts'
 import type { ClientCore } from '../client-core.ts'
 import { checkEmptyRange, checkScannedPartition } from './partition-bounds.ts'
-import { checkOrder, checkPageRows, routeOf, scanRequest, type ScanRange } from './scan-request.ts'
+import { checkPageRows, routeOf, scanRequest, type ScanRange } from './scan-request.ts'
 
 const LIMIT_DEFAULT = 100
 /** A response has about 1 MiB at most. A page ends with the response that reaches this size. */
@@ -53,7 +53,6 @@ export async function scanPage(
       core.deadline(options),
       options.signal,
       ({ scan }) => {
-        checkOrder(request, scan)
         if (cursor.length === 0) checkScannedPartition(request, scan)
         keyspaceId = scan?.keyspaceId ?? 0
         take(scan ?? {})

@@ -1,6 +1,6 @@
 /** The options of scans, their request, and the checks of its response. */
 import { describeTyped, describeValue } from '../../../base/describe-value.ts'
-import { invalid, RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
 import { determinesPartition } from '../../../model/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -103,24 +103,6 @@ export function needsKeyOrder(
   if ('after' in options) return true
   if (determinesPartition(toKeyBound(prefix ?? '', 'the prefix'), { kind: 'key' })) return false
   return (prefix ?? start ?? end ?? limit) !== undefined
-}
-
-/**
- * An older server ignores the fields that select an order, and responds in its own.
- * @throws `UNIMPLEMENTED` if the response does not confirm the requested order.
- */
-export function checkOrder(request: ScanRequest, response: ScanResponse | null | undefined): void {
-  if (request.keyOrder === true && response?.keyOrder !== true) {
-    throw new RingKvError(
-      'UNIMPLEMENTED',
-      'the node does not support scans in key order: upgrade the cluster to RingKV 0.9.0 or newer',
-    )
-  }
-  if (request.reverse !== true || response?.reverse === true) return
-  throw new RingKvError(
-    'UNIMPLEMENTED',
-    'the node does not support reverse scans: upgrade the cluster to RingKV 0.7.0 or newer',
-  )
 }
 
 /** `what` names the bound in errors. */

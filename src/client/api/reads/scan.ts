@@ -13,7 +13,6 @@ import { interruptible, type Interruption } from './interruptible.ts'
 import { anyReplicaOf } from '../options/options.ts'
 import {
   checkLimit,
-  checkOrder,
   checkPageRows,
   needsKeyOrder,
   routeOf,
@@ -171,7 +170,6 @@ function fetchPage(
     core.deadline(options),
     signal,
     ({ scan: page }) => {
-      checkOrder(request, page)
       if (start === undefined) checkScannedPartition(request, page)
       const rows = (page?.rows ?? []).map(decodeKeyedRow)
       return { rows, next: startsOf(page, rows.at(-1)) }

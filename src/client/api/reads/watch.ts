@@ -30,7 +30,7 @@ import { decodeKeyedRow, type KeyedEntry, type WireRow } from '../../wire/entrie
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { checkTimestamp, flagOf } from '../options/options.ts'
-import { boundBytes, checkOrder } from './scan-request.ts'
+import { boundBytes } from './scan-request.ts'
 import { checkPartition } from './partition-bounds.ts'
 
 /**
@@ -149,9 +149,6 @@ interface PollResult {
   readonly token: Uint8Array
   readonly resolved: number
   readonly uncovered: readonly UncoveredRange[]
-  /** The options that the node has understood. */
-  readonly ofPartition: boolean
-  readonly progressIntervalMs: number
 }
 
 /** Timeout of one poll, in milliseconds. Longer than a node keeps an idle poll open. */
@@ -169,7 +166,7 @@ const RETRY_BASE_MS = 50
 const RETRY_MAX_MS = 1_000
 /**
  * How far the node that reported the time may be ahead of a leader, unless the cluster reports
- * more. It covers the default settings, because nodes before 0.8.0 report nothing.
+ * more. It covers the default settings, for a watch that starts before any routes have arrived.
  */
 const SKEW_MICROS_MIN = 2_000_000
 const NO_BYTES = new Uint8Array(0)
@@ -300,10 +297,7 @@ function hostOf(
             { kind: 'read', request: { scan } },
             dispatcher.nowMs() + POLL_TIMEOUT_MS,
             interruption.signal,
-            (response) => {
-              checkOrder(scan, response.scan)
-              return scannedPageOf(response.scan!, changeOf)
-            },
+            (response) => scannedPageOf(response.scan!, changeOf),
           )
           .catch(pageFailed),
       )
@@ -418,7 +412,6 @@ class Poll {
       this.interruption.signal,
       decodePollResult,
     )
-    checkConfirmed(this.request, response)
     const rule = core.dispatcher.routes.ruleOf(this.request.keyspace!)
     if (!this.isEstablished && rule !== undefined) checkPartition(this.request, rule)
     this.isEstablished = true
@@ -502,21 +495,6 @@ function progressRequest({ progressIntervalMs: ms }: WatchOptions): Partial<Requ
 }
 
 /**
- * An older node ignores the options that it does not know, and would send other keys' events.
- * @throws RingKvError UNIMPLEMENTED
- */
-function checkConfirmed(request: Request, response: PollResult): void {
-  const isIgnored =
-    (request.partitionOf !== undefined && !response.ofPartition) ||
-    (request.progressIntervalMs ?? 0) !== response.progressIntervalMs
-  if (!isIgnored) return
-  throw new RingKvError(
-    'UNIMPLEMENTED',
-    'a watch of a partition or with a progress interval requires RingKV 0.6.0 on every node',
-  )
-}
-
-/**
  * Returns the node that has this watch's state while it is reachable, and otherwise a random one.
  */
 function nodeFor({ dispatcher }: ClientCore, node: string | undefined): string | undefined {
@@ -535,8 +513,6 @@ function decodePollResult({
     changes: (response?.events ?? []).map(changeOf),
     token: new Uint8Array(response?.token ?? []),
     resolved: response?.resolved ?? 0,
-    ofPartition: response?.ofPartition ?? false,
-    progressIntervalMs: response?.progressIntervalMs ?? 0,
     uncovered: (response?.uncovered ?? []).map(({ shard, start, end, resolved }) => ({
       shard: shard ?? 0,
       start: start ?? 0,

@@ -1,10 +1,9 @@
 /** How an attempt reads. It is chosen once, when the attempt begins. */
-import { FEATURES } from '../../../base/features.ts'
 import { IntervalSnapshot } from './interval-snapshot.ts'
 import { NO_READ_SET, ValidatedReadSet, type ReadSet } from './read-set.ts'
 import { Reservation, type TransactionContext } from './reservation.ts'
 import type { RetryState } from './retry-state.ts'
-import { Snapshot, type SnapshotSource } from './snapshot.ts'
+import type { Snapshot, SnapshotSource } from './snapshot.ts'
 
 export interface AttemptMode {
   readonly readSet: ReadSet
@@ -33,7 +32,5 @@ function readerOf(
   source: Omit<SnapshotSource, 'send'>,
   isFinal: boolean,
 ): AttemptMode['newSnapshot'] {
-  if (source.context.core.dispatcher.routes.clusterVersion < FEATURES.readIntervals.since)
-    return (send, at) => new Snapshot({ ...source, send }, at)
   return (send, at) => new IntervalSnapshot({ ...source, send }, at, isFinal || at !== 0)
 }

@@ -35,7 +35,6 @@ interface Part {
 }
 
 export class IntervalSnapshot extends Snapshot {
-  protected override directRangesLeft = 1
   /** All rows must be final as of `at`. */
   private isFinal: boolean
   /** The start of the intersection. */
@@ -139,22 +138,12 @@ export class IntervalSnapshot extends Snapshot {
     const time = this.readTime(!this.source.isValidatedLater)
     const request = { batchGet: { keyspace, keys, inTransaction: true, minValidUntil, ...time } }
     return this.source.send(request, reads[0]!, ({ batchGet }) => {
-      if (!batchGet?.valid) throw this.olderNode()
-      const {
-        valid: { from = 0, until = 0 },
-        keyspaceId = 0,
-        readAt,
-      } = batchGet
-      if (batchGet.contended === true) this.sawContention = true
-      const rows = batchGet.rows!.map((row) => fetchedRow({ row, keyspaceId }))
+      const { valid, keyspaceId = 0, readAt, contended, rows: found } = batchGet!
+      const { from = 0, until = 0 } = valid!
+      if (contended === true) this.sawContention = true
+      const rows = found!.map((row) => fetchedRow({ row, keyspaceId }))
       return { reads, rows, readAt: readAt!, from: from!, until: until!, extension: undefined }
     })
-  }
-
-  /** A recovery of placement can lower the cluster version, and so permit a downgrade. */
-  private olderNode(): RingKvError {
-    this.source.context.core.dispatcher.routes.clusterVersion = 0
-    return new RingKvError('RETRY', 'a node has been downgraded')
   }
 }
 

@@ -69,7 +69,9 @@ export async function readMergeInputs(
     })
   // A version that was written before the retained history is readable until it is superseded.
   let page = (await readOlder(baseAt, 1)) ?? (await readPage(0, PAGE_VERSIONS))
-  const policy = given ?? page.policy ?? (await core.policyOf(keyspace))
+  const policy = given ?? page.policy
+  if (policy === undefined)
+    throw new RingKvError('RETRY', 'the keyspace is being replaced or dropped')
   while (baseAt > 0 && !page.complete && page.rows.at(-1)!.timestamp > baseAt) {
     const older = await readOlder(page.rows.at(-1)!.timestamp - 1, PAGE_VERSIONS)
     if (older === undefined) break

@@ -27,8 +27,6 @@ import {
   type KeyUse,
 } from './wanted-keys.ts'
 
-/** After a node has refused reservations, the client does without for this many milliseconds. */
-const UNSUPPORTED_MS = 10_000
 /** A transaction with less time left, in milliseconds, stops waiting. */
 const WAIT_MS_MIN = 150
 /** Renewals per lease, so that one may be late. */
@@ -71,10 +69,6 @@ export function fetchedRow({ row, keyspaceId }: wire.GetResponse.$Properties): F
   return { timestamp, changedAt, entry, context, keyspaceId: keyspaceId ?? 0 }
 }
 
-export function canReserve(core: ClientCore): boolean {
-  return core.dispatcher.nowMs() >= core.noReservationsUntilMs
-}
-
 export class Reservation {
   /** It has waited until the deadline was near, so another attempt is pointless. */
   hasGivenUp = false
@@ -111,7 +105,7 @@ export class Reservation {
   }
 
   /**
-   * Waits for the keys. Returns undefined if the cluster takes no reservations.
+   * Waits for the keys. Returns undefined if the reservation ends meanwhile.
    * @throws RingKvError RETRY if the attempt must start over, or has waited until its deadline
    */
   async acquire(uses: readonly KeyUse[], floor: number): Promise<Grant | undefined> {
@@ -128,7 +122,7 @@ export class Reservation {
     const keys = uses.map(encodeKeyUse)
     const reserve = { id: this.header.id, keys, age, floor, holdsOthers: this.held.size > 0 }
     let askedMs = core.dispatcher.nowMs()
-    for (let hasWaited = false; canReserve(core) && !this.hasEnded; hasWaited = true) {
+    for (let hasWaited = false; !this.hasEnded; hasWaited = true) {
       const nowMs = core.dispatcher.nowMs()
       // A request that was far back in its queue has waited as long as its node's margin allows.
       const neededMs = nowMs - askedMs > 2 * RESERVATION_WAIT_MS ? RESERVATION_WAIT_MS : WAIT_MS_MIN
@@ -143,10 +137,7 @@ export class Reservation {
         // Thousands may be shed at once, and such a request has reserved nothing.
         const wasShed = error.code === 'OVERLOADED' && !hasWaited
         if (error.retry === 'no' || wasShed) this.forgetRequests(uses)
-        if (error.code !== 'UNIMPLEMENTED') {
-          throw hasWaited && error.code === 'DEADLINE' ? this.giveUp(uses) : error
-        }
-        core.noReservationsUntilMs = core.dispatcher.nowMs() + UNSUPPORTED_MS
+        throw hasWaited && error.code === 'DEADLINE' ? this.giveUp(uses) : error
       }
     }
     return undefined

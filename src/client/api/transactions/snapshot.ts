@@ -1,13 +1,12 @@
 /**
- * The snapshot of a transaction attempt. Its first reads choose the timestamp, and every row is
- * final as of that. All clusters serve these reads; interval-snapshot.ts has cheaper point reads.
+ * The snapshot of a transaction attempt. Its first reads choose the timestamp. The rows of a range
+ * are final as of that; interval-snapshot.ts adds the point reads, which are cheaper.
  */
-import { keyBytes } from '../../../base/ids.ts'
 import { afterMicrotasks } from '../../../base/real-time.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import type { WireRequest, WireResponse } from '../../dispatch/session.ts'
 import type { ReadRoute } from '../reads/query.ts'
-import { fetchedRow, type FetchedRow, type TransactionContext } from './reservation.ts'
+import type { FetchedRow, TransactionContext } from './reservation.ts'
 import type { KeyName } from './wanted-keys.ts'
 
 const { CONSISTENCY_SNAPSHOT } = wire.Consistency
@@ -27,14 +26,14 @@ export interface SnapshotSource {
 
 type ReadTime = Pick<wire.GetRequest.$Properties, 'at' | 'consistency' | 'floor'>
 
-export class Snapshot {
+export abstract class Snapshot {
   /** The read timestamp; 0 = no read has succeeded yet. */
   at: number
   /** Other transactions were queuing to update a key when it was read. */
   sawContention = false
   protected readonly source: SnapshotSource
   /** The ranges that do not ask for a timestamp first. Others would wait for their whole read. */
-  protected directRangesLeft = 0
+  private directRangesLeft = 1
   /** Settles when the reads that are choosing the timestamp have ended. */
   private choosing: Promise<void> | undefined
   private beginning: Promise<void> | undefined
@@ -45,17 +44,9 @@ export class Snapshot {
   }
 
   /** The greatest timestamp at which all rows so far are known to be valid. */
-  get until(): number {
-    return this.at
-  }
+  abstract get until(): number
 
-  point({ keyspace, key }: KeyName): Promise<FetchedRow> {
-    return this.range(
-      (time) => ({ get: { keyspace, key: keyBytes(key), ...time } }),
-      { keyspace, key },
-      ({ get }) => fetchedRow(get ?? {}),
-    )
-  }
+  abstract point(name: KeyName): Promise<FetchedRow>
 
   /** Reads what is known to be valid only at `at`, such as a page of a scan or a part of a list. */
   async range<Result>(
@@ -69,8 +60,8 @@ export class Snapshot {
     if (this.directRangesLeft < 0 && this.source.isValidatedLater) await this.begin()
     return this.inTurn(async () => {
       const reading = this.source.send(requestAt(this.readTime(true)), route, (response) => {
-        const { scan, listRange, get, query, count } = response
-        this.at ||= (scan ?? listRange ?? get ?? query ?? count)?.readAt ?? 0
+        const { scan, listRange, query, count } = response
+        this.at ||= (scan ?? listRange ?? query ?? count)?.readAt ?? 0
         return decode(response)
       })
       return (await Promise.all([reading, this.finalize()]))[0]
@@ -88,9 +79,7 @@ export class Snapshot {
    * Establishes that all rows, past and future, are those as of `at`.
    * @throws RingKvError RETRY if one is not
    */
-  finalize(): Promise<unknown> {
-    return Promise.resolve()
-  }
+  abstract finalize(): Promise<unknown>
 
   /** Until there is a timestamp, only one `read` runs at a time. */
   protected inTurn<Result>(read: () => Promise<Result>): Promise<Result> {

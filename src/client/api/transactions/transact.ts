@@ -5,7 +5,6 @@
  */
 import { describeTyped } from '../../../base/describe-value.ts'
 import { hasCode, invalid, RingKvError, type ErrorCode } from '../../../base/errors.ts'
-import { FEATURES } from '../../../base/features.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { WireResponse } from '../../dispatch/session.ts'
@@ -56,15 +55,6 @@ type Body<Result> = (transaction: Transaction) => Promise<Result> | Result
 const NO_USES: readonly KeyUse[] = []
 /** Milliseconds for confirming the reads of a body that has thrown after the deadline. */
 const LATE_CONFIRM_MS = 1000
-/** The errors of a commit that a shard derives from the stored values. */
-const DATA_ERRORS: readonly ErrorCode[] = [
-  'CONFLICT',
-  'NOT_FOUND',
-  'TYPE_MISMATCH',
-  'OVERFLOW',
-  'PATCH_FAILED',
-  'QUOTA_EXCEEDED',
-]
 /** The errors with which a node can refuse a commit before any read is validated. */
 const REQUEST_ERRORS: readonly ErrorCode[] = [
   'TXN_TOO_LARGE',
@@ -250,7 +240,7 @@ async function finishAttempt(
     try {
       return await commit(context, request, reservation)
     } catch (error) {
-      if (mayStemFromOldReads(context.core, request, error, attempt))
+      if (mayStemFromOldReads(request, error, attempt))
         await confirmError(context, { ...request, writes: [] }, snapshot, error)
       throw error
     }
@@ -262,21 +252,15 @@ async function finishAttempt(
 
 /** Whether the cluster may have refused the writes of a commit without validating its reads. */
 function mayStemFromOldReads(
-  { dispatcher: { routes } }: ClientCore,
   request: wire.CommitRequest.$Properties,
   error: unknown,
   attempt: number,
 ): boolean {
-  const keys = commitKeys(request)
   const { reads, ranges, writes } = request
   if (writes!.length === 0 || reads!.length + ranges!.length === 0) return false
   if (isValidatedRefusal(error)) return false
   // Shards use these codes too, and a hot key could fail every check. Retries read final rows.
-  if (attempt === 1 && hasCode(error, ...REQUEST_ERRORS)) return true
-  if (routes.clusterVersion >= FEATURES.validatedRefusals.since) return false
-  const shards = new Set(keys.map(({ keyspace, key }) => routes.shardOf(keyspace, keyOfBytes(key))))
-  const isOneShard = shards.size === 1 && !shards.has(undefined)
-  return !isOneShard && hasCode(error, ...DATA_ERRORS, ...REQUEST_ERRORS)
+  return attempt === 1 && hasCode(error, ...REQUEST_ERRORS)
 }
 
 /**

@@ -4,7 +4,6 @@
  * but only after the earlier reads have been validated at the new timestamp.
  */
 import { hasCode, RingKvError } from '../../../base/errors.ts'
-import { FEATURES } from '../../../base/features.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { WireRequest, WireResponse } from '../../dispatch/session.ts'
@@ -14,7 +13,6 @@ import { decodeListPart, type ListPart } from '../writes/lists.ts'
 import type { AttemptMode } from './attempt-mode.ts'
 import { readKeyOf, type AddMatches, type ReadSet } from './read-set.ts'
 import {
-  canReserve,
   fetchedRow,
   type FetchedRow,
   type Grant,
@@ -26,8 +24,6 @@ import type { Snapshot } from './snapshot.ts'
 import { explicitUses, forUpdate, pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
 
 type ReadPage = (request: wire.ScanRequest.$Properties) => Promise<wire.ScanResponse.$Properties>
-
-const OLDER_NODE = 'a query or count in a transaction requires RingKV 0.12.0 on every node'
 
 /** Locking reads that start together, and share one request. */
 interface LockBatch {
@@ -108,8 +104,6 @@ export class TransactionReads {
     isFiltered: boolean,
     run: (readPage: ReadPage) => Promise<Result>,
   ): Promise<Result & { readonly addMatches: AddMatches }> {
-    const { clusterVersion } = this.context.core.dispatcher.routes
-    const mayExpire = isFiltered && clusterVersion >= FEATURES.filteredRanges.since
     const { keyspace } = name
     const decode = ({ scan }: WireResponse): wire.ScanResponse.$Properties => {
       this.sameKeyspace(keyspace, scan?.keyspaceId)
@@ -119,7 +113,7 @@ export class TransactionReads {
       const result = await run((request) =>
         this.snapshot.range((time) => ({ scan: { ...request, keyspace, ...time } }), name, decode),
       )
-      const addMatches = this.readSet.addRange({ ...result.range, keyspace }, mayExpire)
+      const addMatches = this.readSet.addRange({ ...result.range, keyspace }, isFiltered)
       return { ...result, addMatches }
     })
   }
@@ -129,8 +123,6 @@ export class TransactionReads {
     this.onSnapshot(() =>
       this.snapshot.range(requestAt, route, (response) => {
         const keyspaceId = (response.scan ?? response.query ?? response.count)?.keyspaceId
-        // Such a node has also ignored the timestamp.
-        if (!keyspaceId) throw new RingKvError('UNIMPLEMENTED', OLDER_NODE)
         this.sameKeyspace(route.keyspace, keyspaceId)
         return decode(response)
       }),
@@ -162,7 +154,7 @@ export class TransactionReads {
 
   private async acquire(uses: readonly KeyUse[], atLeast: number): Promise<Grant | undefined> {
     const { core } = this.context
-    if (this.hasEnded || !canReserve(core)) return undefined
+    if (this.hasEnded) return undefined
     this.reservation ??= this.mode.newReservation!()
     const floor = Math.max(atLeast, core.dispatcher.newestTimestamp)
     const grant = await this.reservation.acquire(uses, floor)

@@ -11,7 +11,7 @@ import { decodePartitionRule } from '../../dispatch/routes.ts'
 import { decodeKeyedRow, type Entry, type KeyedEntry } from '../../wire/entries.ts'
 import { boundsOf, toKey } from '../../wire/keys.ts'
 import { checkNumber } from '../options/options.ts'
-import { checkOrder, isReverse } from '../reads/scan-request.ts'
+import { isReverse } from '../reads/scan-request.ts'
 import { checkScannedPartition, sharedPrefix } from '../reads/partition-bounds.ts'
 import type { ScanOptions } from '../reads/scan.ts'
 import type { AddMatches } from './read-set.ts'
@@ -20,9 +20,6 @@ import type { AddMatches } from './read-set.ts'
 const PAGE_ROWS_MAX = 1000
 /** The most rows that a first page has beyond the limit, in case own writes hide some. */
 const SPARE_ROWS_MAX = 16
-const NO_RULE =
-  'the node did not report the partition rule of the keyspace, so a scan cannot include ' +
-  "the transaction's own writes: upgrade the server"
 
 type Page = wire.ScanResponse.$Properties
 export type RangeOptions = Pick<
@@ -138,7 +135,6 @@ class StoredRows {
   }
 
   private accept(page: Page): void {
-    checkOrder(this.request, page)
     this.rows = (page.rows ?? []).map(decodeKeyedRow).reverse()
     this.cursor = new Uint8Array(page.cursor ?? [])
   }
@@ -179,7 +175,6 @@ async function merge(
 function* ownKeys(source: Source, range: Range, { partition }: Page): Generator<Key, undefined> {
   const keys = source.writtenKeys(range)
   if (keys.length === 0) return
-  if (!partition) throw new RingKvError('UNIMPLEMENTED', NO_RULE)
   const rule = decodePartitionRule(partition)
   const wanted = partitionOf(range.partitionKey, rule)
   for (const key of range.reverse ? keys.reverse() : keys)

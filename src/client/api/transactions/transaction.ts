@@ -6,7 +6,6 @@
  * transaction needs no cleanup.
  */
 import { invalid } from '../../../base/errors.ts'
-import { FEATURES } from '../../../base/features.ts'
 import { keyOfBytes, keyspaceId, keyText } from '../../../base/ids.ts'
 import type { NamedPartition } from '../../../model/misnamed-partition.ts'
 import { partitionOf } from '../../../model/token.ts'
@@ -107,7 +106,7 @@ export interface TransactionScan extends KeyspaceOption, KeyRange {
    * commit then validates the range only as far as the last row. Default: no limit.
    */
   readonly limit?: number
-  /** Return the rows in descending key order. Needs cluster version 7. Default: false. */
+  /** Return the rows in descending key order. Default: false. */
   readonly reverse?: boolean
 }
 
@@ -464,7 +463,6 @@ export class Transaction {
 
   private rangeUses(): KeyUse[] {
     const { routes } = this.core.dispatcher
-    if (routes.clusterVersion < FEATURES.rangeReservations.since) return []
     return this.reads.readSet.ranges.flatMap((read) => {
       const [keyspace, key] = [read.keyspace!, keyOfBytes(read.partitionOf!)]
       const range = { start: keyOfBytes(read.start!), end: keyOfBytes(read.end!) }

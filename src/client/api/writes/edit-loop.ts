@@ -1,5 +1,5 @@
 /** The two ways to edit a value safely: a read that always has a context, and `update`. */
-import { invalid, RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 import { keyBytes } from '../../../base/ids.ts'
 import { decodeValue, type AnyValueInput, type Value } from '../../wire/values.ts'
 import type { Entry } from '../../wire/entries.ts'
@@ -36,15 +36,11 @@ export function readWithContext(
     core.deadline(options),
     options.signal,
     (response) => {
-      const row = response.get?.row
-      if (!row?.context?.length) {
-        const message = 'the context of a missing key needs nodes of release 0.9.0 or newer'
-        throw new RingKvError('UNIMPLEMENTED', message)
-      }
+      const row = response.get!.row!
       const value = decodeValue(row.value)
       return {
         value,
-        context: new Uint8Array(row.context),
+        context: new Uint8Array(row.context!),
         timestamp: row.timestamp ?? 0,
         author: row.author ?? '',
         expiry: value === undefined ? 0 : (row.expiry ?? 0),

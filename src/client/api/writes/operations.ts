@@ -106,7 +106,7 @@ export type Compare<V = ValueInput> =
   | (Target & { readonly is: Relation; readonly value: V })
   | (Target & { readonly is: Relation; readonly timestamp: number })
 
-/** The exported types default to the values that programs of earlier releases expect in them. */
+/** The exported types default to a narrower type of value. */
 export type AnyOperation = Operation<AnyValueInput>
 export type AnyWriteOperation = WriteOperation<AnyValueInput>
 

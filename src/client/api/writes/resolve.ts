@@ -82,13 +82,7 @@ export async function resolveOperation(
   if (isDecided && operation.partial === true) return { outcome: 'aborted', partial: true }
   if (outcome === OUTCOME_COMMITTED) {
     const { branch } = operation
-    if (branch !== undefined) {
-      const hasWritten =
-        succeeded === undefined
-          ? await hasVersionAt(core, operation, timestamp, deadlineMs, signal)
-          : succeeded === (branch === 'then')
-      if (!hasWritten) return { outcome: 'aborted' }
-    }
+    if (branch !== undefined && succeeded !== (branch === 'then')) return { outcome: 'aborted' }
     if (succeeded === false) return { outcome: 'committed', timestamp, succeeded }
     if (pop === undefined) return { outcome: 'committed', timestamp }
     if (elements) return { outcome: 'committed', timestamp, elements }
@@ -106,22 +100,4 @@ export async function resolveOperation(
 /** Keeps `resolve` from reporting a whole deletion as committed by one of its batches. */
 export function markPartial(error: unknown): void {
   if (isOutcomeUnknown(error)) Object.assign(error.details, { partial: true })
-}
-
-/** Nodes before release 0.10.0 do not report the branch, but only a write leaves a version. */
-async function hasVersionAt(
-  core: ClientCore,
-  { keys }: UnresolvedOperation,
-  at: number,
-  deadlineMs: number,
-  signal: AbortSignal | undefined,
-): Promise<boolean> {
-  // The keys of conditions come first.
-  for (const { keyspace, key } of [...keys].reverse()) {
-    const request = { get: { keyspace, key, at } }
-    const read = { kind: 'read', request, keyspace, key: keyOfBytes(key) } as const
-    if (await core.invoke(read, deadlineMs, signal, ({ get }) => get?.row?.timestamp === at))
-      return true
-  }
-  return false
 }

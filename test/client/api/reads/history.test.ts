@@ -16,7 +16,7 @@ async function historyOf(limit: number, rejection?: ErrorCode): Promise<[number[
   }
   const kv = await fake.client()
   const [history] = await Promise.all([kv.history('k', { limit }), fake.time.pass(1_000)])
-  // Like an older node, the fake reports no clocks.
+  // Like a node of release 0.14, the fake reports no clocks.
   assert.ok(history.versions.every((version) => !('clock' in version)))
   return [history.versions.map(({ timestamp }) => timestamp), history.complete]
 }

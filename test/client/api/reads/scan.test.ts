@@ -47,22 +47,6 @@ describe('client: scans', () => {
     )
   })
 
-  it('fail in reverse if the node ignores the direction', async () => {
-    const options = { partitionOf: 'k', reverse: true }
-    await assert.rejects(collect(cluster(3), options), { code: 'UNIMPLEMENTED' })
-    const fake = cluster(3)
-    const pages = fake.behaviour
-    fake.behaviour = (arrival) => {
-      if (arrival.request.scan) pages(arrival)
-      else arrival.reply(arrival.request.begin ? { begin: { timestamp: 777 } } : { transact: {} })
-    }
-    const kv = await fake.client()
-    const run = kv.transact((tx) => tx.scan(options))
-    const { error } = await outcomeOf(fake.time, run, 1000)
-    await kv.close()
-    assert.match(String(error), /does not support reverse scans/)
-  })
-
   it('fetch parts in parallel, and return their rows in order', async () => {
     const fake = new FakeCluster(['a:1'])
     let inFlight = 0

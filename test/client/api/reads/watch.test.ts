@@ -124,14 +124,6 @@ describe('client: watches', () => {
     assert.match(String(error), /the token is empty/)
   })
 
-  for (const options of [{ partitionOf: 'a' }, { progressIntervalMs: 2_000 }]) {
-    it(`deliver nothing from an older node that ignores ${Object.keys(options).join()}`, async () => {
-      fake.behaviour = (arrival) => respond(arrival, 1)
-      const { events, error } = await take(1, options)
-      assert.deepEqual([events, (error as { code: string }).code], [[], 'UNIMPLEMENTED'])
-    })
-  }
-
   it('reject a partition with a key, and a progress interval out of range', async () => {
     const intervals = [0, 999, 1_000.5, 30_001].map((ms) => ({ progressIntervalMs: ms }))
     for (const options of [{ key: 'a', partitionOf: 'a' }, { partitionOf: '' }, ...intervals]) {

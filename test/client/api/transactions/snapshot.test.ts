@@ -24,7 +24,6 @@ class Model {
       this.versions.set(shard, [1, this.upTo(END), this.upTo(END)])
       this.bounds.set(shard, this.upTo(END))
     }
-    this.cluster.routes = { full: true, clusterVersion: 11 }
     this.cluster.behaviour = (arrival) =>
       this.cluster.time.after(this.upTo(4), () => this.serve(arrival))
   }
@@ -111,7 +110,6 @@ describe('client: the snapshot of a transaction', () => {
 
   it('does not rethrow an error that rests on rows that nothing has confirmed', async () => {
     const cluster = new FakeCluster(['a:1'])
-    cluster.routes = { full: true, clusterVersion: 11 }
     cluster.behaviour = ({ request, reply, reject }) => {
       if (request.commit) reject('TXN_TOO_LARGE')
       else if (request.batchGet?.minValidUntil !== 0) reject('NO_QUORUM')

@@ -2,16 +2,13 @@ import assert from 'node:assert/strict'
 import type { RingKvError } from '../../../../src/base/errors.ts'
 import { isOutcomeUnknown, type Transaction } from '../../../../src/client/index.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
-import { FakeCluster, headerOf, outcomeOf, type Arrival } from '../../fake-cluster.ts'
+import { FakeCluster, headerOf, outcomeOf, type Arrival, rowsRead } from '../../fake-cluster.ts'
 
 const { OUTCOME_ABORTED, OUTCOME_COMMITTED, OUTCOME_EXPIRED } = wire.ResolveResponse.Outcome
 const APPLIED = wire.WriteOutcome.WRITE_OUTCOME_APPLIED
 const COMMITTED = { transact: { succeeded: true, timestamp: 99 } }
 
-/**
- * Serves gets from a table of ints (timestamp 10) and records commits, as a node that does not know
- * reservations.
- */
+/** Serves reads from a table of ints (timestamp 10), grants reservations and records commits. */
 function serving(
   cluster: FakeCluster,
   table: Record<string, bigint>,
@@ -19,14 +16,16 @@ function serving(
 ): Arrival[] {
   const commits: Arrival[] = []
   cluster.behaviour = (arrival) => {
-    const { get, commit, reserve } = arrival.request
-    if (reserve) arrival.reject('UNIMPLEMENTED', 'a request without a body, or with a new one')
-    else if (get) {
-      const key = Buffer.from(get.key!).toString()
-      const int = table[key]
-      const row =
-        int === undefined ? { key: get.key! } : { key: get.key!, timestamp: 10, value: { int } }
-      arrival.reply({ get: { row, readAt: get.at! } })
+    const { batchGet, commit, reserve, release } = arrival.request
+    const readAt = batchGet?.at || Math.max(batchGet?.floor ?? 0, cluster.time.wallMicros())
+    if (reserve) arrival.reply({ reserve: { granted: true, readAt, leaseMs: 60_000 } })
+    else if (release) arrival.reply({})
+    else if (batchGet) {
+      const rows = batchGet.keys!.map((key) => {
+        const int = table[Buffer.from(key).toString()]
+        return int === undefined ? { key } : { key, timestamp: 10, value: { int } }
+      })
+      arrival.reply(rowsRead(rows, readAt))
     } else if (commit) {
       commits.push(arrival)
       onCommit(arrival, commits.length)
@@ -49,9 +48,10 @@ describe('client: interactive transactions', () => {
     })
     const { result } = await outcomeOf(cluster.time, run)
     assert.equal(result, 10n)
-    const gets = cluster.arrivals.flatMap(({ request }) => (request.get ? [request.get] : []))
-    assert.equal(new Set(gets.map(({ at }) => at)).size, 1)
-    assert.ok(gets[0]!.at! > 0)
+    const times = cluster.arrivals.flatMap(({ request }) =>
+      request.batchGet ? [request.batchGet.at] : [],
+    )
+    assert.deepEqual(times, [undefined, cluster.time.wallMicros()])
     const { reads, writes, ranges } = commits[0]!.request.commit!
     assert.deepEqual(
       reads!.map(({ key, timestamp }) => [Buffer.from(key!).toString(), timestamp]),
@@ -99,21 +99,22 @@ describe('client: interactive transactions', () => {
     const serve = cluster.behaviour
     const times: number[] = []
     cluster.behaviour = (arrival) => {
-      const { get } = arrival.request
-      if (get) times.push(get.at!)
-      if (get && times.length === 1) arrival.reject('SNAPSHOT_TOO_OLD', 'collected')
-      else serve(arrival)
+      const at = arrival.request.batchGet?.at
+      if (at) times.push(at)
+      if (at && times.length === 1) {
+        cluster.time.stall(1)
+        arrival.reject('SNAPSHOT_TOO_OLD', 'collected')
+      } else serve(arrival)
     }
     const kv = await cluster.client()
     const { result, error } = await outcomeOf(
       cluster.time,
-      kv.transact((tx) => tx.getInt('a')),
+      kv.transact((tx) => tx.get('b').then(() => tx.getInt('a'))),
       5000,
     )
     assert.equal(error, undefined)
     assert.equal(result, 1n)
-    assert.equal(times.length, 2)
-    assert.ok(times[1]! > times[0]!)
+    assert.ok(times.at(-1)! > times[0]!)
     await kv.close()
   })
 
@@ -132,8 +133,8 @@ describe('client: interactive transactions', () => {
       cluster.time,
       kv.transact((tx) => tx.get('a')),
     )
-    const get = cluster.arrivals.find(({ request }) => request.get)!.request.get!
-    assert.ok(get.at! >= written)
+    const get = cluster.arrivals.find(({ request }) => request.batchGet)!.request.batchGet!
+    assert.equal(get.floor, written)
     await kv.close()
   })
 
@@ -155,7 +156,7 @@ describe('client: interactive transactions', () => {
     let reads = 0
     cluster.behaviour = (arrival) => {
       // The key is locked from the third attempt on.
-      if (arrival.request.get && ++reads > 2) return
+      if (arrival.request.batchGet && ++reads > 2) return
       serve(arrival)
     }
     const kv = await cluster.client()
@@ -222,6 +223,18 @@ describe('client: interactive transactions', () => {
     )
     assert.deepEqual(result, { result: undefined, timestamp: 7 })
     assert.equal(commits.length, 1)
+    await kv.close()
+  })
+
+  it('resolves an operation that names its branch as aborted if the other one ran', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const resolve = { outcome: OUTCOME_COMMITTED, timestamp: 7, succeeded: false }
+    cluster.behaviour = ({ reply }) => reply({ resolve })
+    const kv = await cluster.client()
+    const id = { client: '0'.repeat(32), sequence: 1, expiry: 1 }
+    const outcome = async (branch: 'then' | 'else') =>
+      (await outcomeOf(cluster.time, kv.resolve({ id, keys: [], branch }))).result?.outcome
+    assert.deepEqual([await outcome('then'), await outcome('else')], ['aborted', 'committed'])
     await kv.close()
   })
 
@@ -433,7 +446,7 @@ describe('client: own writes inside a transaction', () => {
           },
         })
       }
-      if (request.get) reply({ get: { row: row('{p}c', 2n) } })
+      if (request.batchGet) reply(rowsRead([row('{p}c', 2n)], 1))
       if (request.commit) {
         range = request.commit.ranges![0]
         reply(COMMITTED)
