@@ -52,7 +52,7 @@ const KEYSPACE = z.object({
   policy: z.enum(['auto', 'lww', 'abort', 'text']),
   retentionMs: COUNT,
   quotaBytes: COUNT,
-  /** Absent if there are none, or if kvctl or the cluster predates 0.10. */
+  /** Absent if there are none, or if the backup does not record them. */
   collections: z.array(COLLECTION).readonly().optional(),
 })
 
@@ -84,7 +84,7 @@ export const MANIFEST_SCHEMA = z
     /** As in `BackupMetadata`. */
     lineage: z.string(),
     lastKeyspaceId: COUNT,
-    /** The cluster version at `to` or soon after. Absent if kvctl or the node predates 0.9. */
+    /** The cluster version at `to` or soon after. Not every backup records it. */
     clusterVersion: COUNT.optional(),
     /** The keyspaces at `from`, and after each later change. */
     keyspaces: z.array(z.object({ at: COUNT, list: z.array(KEYSPACE) })),

@@ -81,20 +81,18 @@ async function selectedAt(
   }
 }
 
-async function clusterDigest(
+function clusterDigest(
   client: BackupClient,
   { id, name }: Keyspace,
   at: number,
 ): Promise<RowTotals> {
-  const digest = await client.digest(id, at).catch((error: unknown) => {
+  return client.digest(id, at).catch((error: unknown) => {
     if (!hasCode(error, 'SNAPSHOT_TOO_OLD', 'KEYSPACE_UNKNOWN')) throw error
     throw new BackupError(
       'not-found',
       `cannot compare: the cluster no longer has keyspace ${name} as of ${describeTime(at)}; take a backup and compare its newest moment`,
     )
   })
-  if (digest !== undefined) return digest
-  throw new BackupError('blocked', 'cannot compare: the node must run release 0.8 or later')
 }
 
 async function repositoryDigest(

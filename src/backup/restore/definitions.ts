@@ -1,4 +1,4 @@
-/** Which definitions of collections a restore brings back, and which it loses. */
+/** Which definitions of collections are lost when a restore replaces a keyspace. */
 import {
   fieldLabels,
   rulesNotIn,
@@ -6,44 +6,15 @@ import {
   type IndexSpec,
 } from '../../model/collections.ts'
 import { hasCode } from '../../base/errors.ts'
-import { FEATURES } from '../../base/features.ts'
 import { printable } from '../../base/printable.ts'
 import type { PlannedKeyspace, Target } from './plan-types.ts'
-
-/** An index is left out rather than restored without its types, which would change its answers. */
-export function restorable(
-  clusterVersion: number,
-  collections: readonly CollectionSpec[] = [],
-): readonly CollectionSpec[] {
-  if (clusterVersion < FEATURES.collections.since) return []
-  if (clusterVersion >= FEATURES.typedIndexes.since) return collections
-  return collections.map(({ name, prefix, merge, indexes }) => ({
-    name,
-    prefix,
-    merge,
-    indexes: indexes.filter(({ types }) => types === undefined),
-  }))
-}
 
 export async function definitionWarnings(
   { client }: Target,
   keyspaces: readonly PlannedKeyspace[],
-  clusterVersion: number,
 ): Promise<string[]> {
   const warnings: string[] = []
-  for (const { name, replacedName, source, collections } of keyspaces) {
-    const saved = source.keyspace.collections ?? []
-    if (clusterVersion < FEATURES.collections.since) {
-      if (saved.length === 0) continue
-      warnings.push(
-        `this cluster is too old for collections, so ${name} is restored without the merge rules and indexes of ${saved.map((it) => it.name).join(', ')}; upgrade the cluster first to keep them`,
-      )
-      continue
-    }
-    for (const lost of losses(saved, collections))
-      warnings.push(
-        `this cluster is too old for fields with types, so ${name} is restored without ${lost}; upgrade the cluster first`,
-      )
+  for (const { name, replacedName, collections } of keyspaces) {
     if (replacedName === undefined) continue
     try {
       for (const lost of losses(await client.collections(name), collections))

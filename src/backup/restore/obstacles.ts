@@ -7,9 +7,6 @@ import type { Import } from './imports.ts'
 import { filesOfSource } from './moment.ts'
 import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan-types.ts'
 
-/** All cluster versions up to this one have the same value types. */
-const ORIGINAL_TYPES_THROUGH = 8
-
 /** Every cluster has the keyspace `default`, so that name conflicts only if it has keys. */
 export async function nameConflicts(
   target: Target,
@@ -66,9 +63,9 @@ export function obstaclesOf(
 /** Only a warning, because a manifest does not say which value types its rows have. */
 export function versionWarnings({ moment }: Draft, facts: ClusterFacts): string[] {
   const version = moment.clusterVersion
-  if (version <= Math.max(facts.clusterVersion, ORIGINAL_TYPES_THROUGH)) return []
+  if (version <= facts.clusterVersion) return []
   return [
-    `the backup is from cluster version ${version}, and this cluster is older; the restore fails at the first value that needs that version, such as a JSON document, so upgrade the cluster first`,
+    `the backup is from cluster version ${version}, and this cluster is older; the restore fails at the first value that needs that version, so upgrade the cluster first`,
   ]
 }
 

@@ -5,7 +5,7 @@ import { Catalog } from '../repository/catalog.ts'
 import { storedBytesOf, totalsOf } from '../repository/manifest.ts'
 import type { Repository } from '../repository/repository.ts'
 import { problemsOf } from '../repository/verify.ts'
-import { definitionWarnings, restorable } from './definitions.ts'
+import { definitionWarnings } from './definitions.ts'
 import { importsOf, interruptedAt, labelOf } from './imports.ts'
 import { filesOfSource, findMoment } from './moment.ts'
 import { nameConflicts, obstaclesOf, versionWarnings, warningsOf } from './obstacles.ts'
@@ -45,7 +45,7 @@ export async function planRestore(
       source,
       name,
       label,
-      collections: restorable(facts.clusterVersion, source.keyspace.collections),
+      collections: source.keyspace.collections ?? [],
       rows,
       rowBytes,
       storedBytes: storedBytesOf(files),
@@ -82,7 +82,7 @@ export async function planRestore(
     warnings: [
       ...versionWarnings(plan, facts),
       ...warningsOf(plan, request, imports),
-      ...(await definitionWarnings(target, keyspaces, facts.clusterVersion)),
+      ...(await definitionWarnings(target, keyspaces)),
       ...problemsOf(catalog).map(({ message }) => `in the repository, ${message}`),
     ],
   }
