@@ -105,14 +105,6 @@ export function supportsVersion({ oldest, newest }: VersionRange, version: numbe
   return version >= oldest && version <= newest
 }
 
-/** The range assumed for software that predates cluster versions. */
-export const LEGACY_RANGE: VersionRange = { oldest: 1, newest: 1 }
-
-/** The range that a node reported. `newest` is 0 if it reported none. */
-export function rangeOf(oldest: number, newest: number): VersionRange {
-  return newest === 0 ? LEGACY_RANGE : { oldest, newest }
-}
-
 /** Returns why software that supports `range` cannot join the cluster, or undefined if it can. */
 export function rangeProblem(
   range: VersionRange,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { featuresAt, RELEASE, rangeOf } from '../../src/base/release.ts'
+import { featuresAt, RELEASE } from '../../src/base/release.ts'
 import { VERSION } from '../../src/base/version.ts'
 import { EVALUATION_VERSION } from '../../src/shard/messages/command.ts'
 
@@ -26,10 +26,5 @@ describe('the release', () => {
       pattern.exec(readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8'))?.[1]
     assert.equal(versionIn('package.json', /"version": "(.*)"/), VERSION)
     assert.equal(versionIn('clients/python/ringkv/__init__.py', /^__version__ = "(.*)"/m), VERSION)
-  })
-
-  it('assumes version 1 for a node that reports no version range', () => {
-    assert.deepEqual(rangeOf(0, 0), { oldest: 1, newest: 1 })
-    assert.deepEqual(rangeOf(2, 4), { oldest: 2, newest: 4 })
   })
 })

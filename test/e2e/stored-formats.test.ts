@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { RELEASE } from '../../src/base/release.ts'
+import { OLDEST_SERVED, RELEASE } from '../../src/base/release.ts'
 import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import {
   OfflineSession,
@@ -71,12 +71,19 @@ describe('stored data of earlier releases', () => {
     shiftMs = manifest.endedAtMs + MINUTE_MS - Date.now()
   }
 
+  function run(flags: readonly string[]): Child {
+    return new Child(kvdProgram(), [...flags], { environment: shiftedClock(shiftMs) })
+  }
+
+  function flagsOf(node: number): string[] {
+    return nodeFlags(node, manifest.clusterId, addresses, directory)
+  }
+
   function start(...flags: string[]): void {
-    const environment = shiftedClock(shiftMs)
-    const members = NODES.map((node) => nodeFlags(node, manifest.clusterId, addresses, directory))
+    const members = NODES.map(flagsOf)
     if (existsSync(join(directory, `node-${SUCCESSOR}`)))
       members.push(joinerFlags(SUCCESSOR, successorAddress, addresses, directory))
-    nodes = members.map((own) => new Child(kvdProgram(), [...own, ...flags], { environment }))
+    nodes = members.map((own) => run([...own, ...flags]))
   }
 
   const kvctl: Kvctl = async (...args) => {
@@ -105,6 +112,12 @@ describe('stored data of earlier releases', () => {
       /\bhealthy\b/.test(await kvctl('status')),
     )
     return (kv = await RingKv.connect(addresses, { actor: 'tablet', timeoutMs: MINUTE_MS }))
+  }
+
+  async function clusterVersion(): Promise<readonly [version: number, isHeld: boolean]> {
+    const admin = new AdminClient(addresses)
+    const { version, held } = await admin.call('ShowVersion').finally(() => admin.close())
+    return [version, held]
   }
 
   /** A later release may add fields. The text of a binary key has changed; its bytes have not. */
@@ -195,13 +208,14 @@ describe('stored data of earlier releases', () => {
     })
   }
 
-  it('loses nothing of format 1 when the first starts are killed, and can be finalized', async () => {
+  it('loses nothing of format 1 when its migration is killed, and stays held until finalized', async () => {
     unpack(1, 'killed')
     const identity = (): string => readFileSync(join(directory, 'node-3', 'node.json'), 'utf8')
     const original = identity()
     const interruptions = [
       () => eventually('node.json is rewritten', () => identity() !== original),
       () => nodes[2]!.waitForOutput('node started'),
+      () => Promise.any(nodes.map((node) => node.waitForOutput('migrating the cluster'))),
       connect,
     ]
     for (const interruption of interruptions) {
@@ -211,11 +225,26 @@ describe('stored data of earlier releases', () => {
     }
     start()
     await connect()
+    assert.deepEqual(await clusterVersion(), [OLDEST_SERVED, true], 'version 1 is held')
     await kvctl('cluster', 'finalize')
     for (const node of nodes) node.signal('SIGTERM')
     await Promise.all(nodes.map((node) => node.exit()))
     start()
     await assertContents(await connect())
+  })
+
+  it('migrates format 5 without one node, which catches up later', async () => {
+    unpack(5, 'killed')
+    nodes = [1, 2].map((node) => run(flagsOf(node)))
+    kv = await RingKv.connect(addresses.slice(0, 2), { timeoutMs: MINUTE_MS })
+    await kv.put('meanwhile', 'written without node 3')
+    await kv.delete('meanwhile')
+    assert.equal((await clusterVersion())[0], OLDEST_SERVED)
+    nodes.push(run(flagsOf(3)))
+    await connect()
+    const admin = new AdminClient(addresses)
+    const shards = await admin.list('shards').finally(() => admin.close())
+    for (const { shard } of shards) await kvctl('shard', 'check', String(shard))
   })
 
   it('leaves format 1 untouched when the initial members are not configured', async () => {

@@ -92,7 +92,6 @@ describe('an upgrade from the previous release', function () {
       new Registers(kv, 'register:', 3, 4),
     ]
     const large: { value: string; at: number }[] = []
-    // The storage format of large values changes at cluster version 3.
     const putLarge = async (): Promise<void> => {
       const value = String(large.length).repeat(100_000)
       large.push({ value, at: (await kv.put('large', value)).timestamp })

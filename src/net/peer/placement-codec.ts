@@ -4,7 +4,7 @@
  */
 import { ERROR_TABLE, errorCodeOfWire } from '../../base/errors.ts'
 import { nodeId } from '../../base/ids.ts'
-import { rangeOf, type VersionRange } from '../../base/release.ts'
+import type { VersionRange } from '../../base/release.ts'
 import type { wire } from '../wire/protobuf.ts'
 import { decodeAlarm } from './check-codec.ts'
 import type {
@@ -151,7 +151,7 @@ export function encodeRange({ oldest, newest }: VersionRange): WireRange {
 }
 
 export function decodeRange({ oldestVersion, newestVersion }: WireRange): VersionRange {
-  return rangeOf(oldestVersion ?? 0, newestVersion ?? 0)
+  return { oldest: oldestVersion ?? 0, newest: newestVersion ?? 0 }
 }
 
 const SLOW_CAUSES: readonly SlowCause[] = ['disk', 'link', 'distance']

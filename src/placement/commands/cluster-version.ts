@@ -8,7 +8,6 @@ import {
   rangeProblem,
   softwareOf,
   supportsVersion,
-  LEGACY_RANGE,
   type ClusterVersion,
   type Release,
   type VersionRange,
@@ -147,7 +146,7 @@ export function unsupportedVersionProblem(
   range: VersionRange | undefined,
 ): string | undefined {
   if (!hasRule(clusterVersion, 'checksSupport')) return undefined
-  return rangeProblem(range ?? LEGACY_RANGE, clusterVersion)
+  return rangeProblem(range ?? { oldest: 1, newest: 1 }, clusterVersion)
 }
 
 function isMember({ intent }: NodeRecord): boolean {

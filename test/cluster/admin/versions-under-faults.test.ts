@@ -5,11 +5,11 @@
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { RELEASE, releaseOf, type Release } from '../../../src/base/release.ts'
+import { RELEASE, type Release } from '../../../src/base/release.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { finalizeVersion } from '../../../src/server/services/admin/cluster-version.ts'
 import { addUser, dropUser } from '../../../src/server/services/admin/users.ts'
-import { NEXT } from '../rig/releases.ts'
+import { BEFORE, NEXT } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
 
@@ -17,9 +17,7 @@ const SEEDS = Number(process.env['SEEDS'] ?? 8)
 const STEPS = 40
 const NODES = 3
 const SECURE = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key', initialShards: 2 }
-/** Entry i is the release whose newest cluster version is i + 1. */
-const UPGRADES = NEXT.versions.map((_, index) => releaseOf(NEXT.versions.slice(0, index + 1)))
-const PRESENT = RELEASE.supported.newest - 1
+const UPGRADES = [BEFORE, RELEASE, NEXT]
 
 /** One cluster, and the changes that it has acknowledged. */
 class Upgrades {
@@ -34,8 +32,7 @@ class Upgrades {
 
   constructor(seed: number) {
     this.random = new SeededRandom(seed)
-    const release = UPGRADES[this.random.integer(0, PRESENT - 1)]!
-    this.cluster = new RigCluster({ nodes: NODES, seed, settings: SECURE, release })
+    this.cluster = new RigCluster({ nodes: NODES, seed, settings: SECURE, release: BEFORE })
   }
 
   async run(): Promise<void> {
@@ -72,11 +69,8 @@ class Upgrades {
    * Installs newer releases over time, and sometimes the oldest that the cluster version allows.
    */
   private async install(id: number, step: number): Promise<void> {
-    const wanted = Math.min(
-      PRESENT,
-      Math.floor(((step + this.random.integer(0, 9)) * PRESENT) / 32),
-    )
-    const release = UPGRADES[Math.max(wanted, this.greatest() - 1)]!
+    const wanted = Math.floor(((step + this.random.integer(0, 9)) * UPGRADES.length) / STEPS)
+    const release = UPGRADES.slice(wanted).find((each) => newestOf(each) >= this.greatest()) ?? NEXT
     await this.cluster.install(id, release)
     this.reported.push(`node ${id} supports up to ${newestOf(release)}`)
   }

@@ -7,7 +7,7 @@ import { finalizeVersion, showVersion } from '../../../src/server/services/admin
 import { VersionReconciler } from '../../../src/server/control/version-reconciler.ts'
 import { EVALUATION_VERSION } from '../../../src/shard/messages/command.ts'
 import { CheckedLoad } from '../rig/checked-load.ts'
-import { BEFORE, FAR, FIRST, NEXT } from '../rig/releases.ts'
+import { BEFORE, FAR, NEXT, releaseAt } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
 
@@ -58,21 +58,20 @@ async function putEverywhere(cluster: RigCluster, by: number, value: string): Pr
 
 describe('a node whose disk is full when the cluster version rises', () => {
   it('stays up, and records the version when there is space', async () => {
-    const cluster = new RigCluster({ nodes: 3 })
-    cluster.node(2).release = FIRST
-    for (const id of [1, 2, 3]) await cluster.start(id)
-    await cluster.ready()
-    await cluster.install(2, RELEASE)
+    const cluster = await RigCluster.started({ nodes: 3, release: BEFORE })
+    await finalize(cluster, 1, true)
+    for (const id of [1, 2, 3]) await cluster.install(id, RELEASE)
     await cluster.time.pass(5_000)
     const full = cluster.node(1)
-    const recorded = (): string => full.media.contentOf(`${full.config.data}/node.json`).toString()
+    const isRecorded = (): boolean =>
+      full.media.contentOf(`${full.config.data}/node.json`).includes(`"number": ${PRESENT}`)
     full.leaveFree(10)
     await finalize(cluster, 3)
     await waitForVersion(cluster, PRESENT)
     await cluster.time.pass(3_000)
-    assert.doesNotMatch(recorded(), /clusterVersion/)
+    assert(!isRecorded())
     full.capacityBytes = Infinity
-    await cluster.time.until(() => recorded().includes('clusterVersion'), 'the version on disk')
+    await cluster.time.until(isRecorded, 'the version on disk')
     cluster.assertHealthy()
   })
 })
@@ -84,15 +83,14 @@ describe('a new cluster', () => {
     cluster.assertHealthy()
   })
 
-  it('starts with the first version and stays there if an initial member supports no other', async () => {
+  it('starts with the previous version if an initial member supports no newer one', async () => {
     const cluster = new RigCluster({ nodes: 3 })
-    cluster.node(2).release = FIRST
+    cluster.node(2).release = BEFORE
     for (const id of [1, 2, 3]) await cluster.start(id)
     await cluster.ready()
+    await cluster.time.pass(20_000)
+    assert.deepEqual(versionsOf(cluster), [PRESENT - 1, PRESENT - 1, PRESENT - 1])
     await cluster.install(2, RELEASE)
-    await cluster.time.pass(60_000)
-    assert.deepEqual(versionsOf(cluster), [1, 1, 1], 'software of before may come back')
-    await finalize(cluster, 3)
     await waitForVersion(cluster, PRESENT)
     cluster.assertHealthy()
   })
@@ -308,24 +306,21 @@ describe('a command that a node does not know', () => {
   })
 
   it('in the placement log also stops it with advice', async () => {
-    const cluster = await RigCluster.started({ nodes: 3, seed: 6, release: FIRST })
+    const cluster = await RigCluster.started({ nodes: 3, seed: 6 })
     const leader = await placementLeader(cluster)
     const { placement } = leader.node.store
-    const command = { kind: 'set-cluster-version', to: 2, software: '', held: false, lives: [] }
+    const command = { kind: 'from-the-future' }
     // Simulate a bug: log a command that no node knows.
     placement!.raft.propose(Buffer.from(JSON.stringify({ version: 2, command })))
     leader.node.driver.touch(placement!.shard)
     await cluster.time.until(() => cluster.running.length < 3, 'the end of a member')
     const [failure] = cluster.all.flatMap(({ failures }) => failures)
     assert(failure instanceof FatalError && failure.kind === 'format-unsupported', String(failure))
-    assert.match(failure.message, /unknown placement command "?set-cluster-version"?: install/)
+    assert.match(failure.message, /unknown placement command "?from-the-future"?: install/)
   })
 
   it('is not logged by placement as long as some member may not know it', async () => {
-    const cluster = new RigCluster({ nodes: 3, seed: 8 })
-    cluster.node(2).release = FIRST
-    for (const id of [1, 2, 3]) await cluster.start(id)
-    await cluster.ready()
+    const cluster = await RigCluster.started({ nodes: 3, seed: 8, release: releaseAt(1) })
     const held = { to: 1, software: '0.1.0', held: true, lives: [] }
     const reply = await cluster.waitFor(
       cluster.node(1).node.membership.placement.propose({ kind: 'set-cluster-version', ...held }),
@@ -337,7 +332,7 @@ describe('a command that a node does not know', () => {
   })
 
   it('gets UNIMPLEMENTED when a newer node sends it to placement', async () => {
-    const cluster = await RigCluster.started({ nodes: 3, seed: 7, release: FIRST })
+    const cluster = await RigCluster.started({ nodes: 3, seed: 7 })
     const leader = await placementLeader(cluster)
     const command = { kind: 'from-the-future' }
     const { notLeader, reply } = await cluster.waitFor(
