@@ -115,7 +115,7 @@ describe('stored data of earlier releases', () => {
   }
 
   async function clusterVersion(): Promise<readonly [version: number, isHeld: boolean]> {
-    const admin = new AdminClient(addresses)
+    const admin = new AdminClient(addresses, { timeoutMs: MINUTE_MS })
     const { version, held } = await admin.call('ShowVersion').finally(() => admin.close())
     return [version, held]
   }
@@ -242,7 +242,7 @@ describe('stored data of earlier releases', () => {
     assert.equal((await clusterVersion())[0], OLDEST_SERVED)
     nodes.push(run(flagsOf(3)))
     await connect()
-    const admin = new AdminClient(addresses)
+    const admin = new AdminClient(addresses, { timeoutMs: MINUTE_MS })
     const shards = await admin.list('shards').finally(() => admin.close())
     for (const { shard } of shards) await kvctl('shard', 'check', String(shard))
   })

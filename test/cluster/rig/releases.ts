@@ -2,13 +2,13 @@
 import { RELEASE, releaseOf, type Release } from '../../../src/base/release.ts'
 import { EVALUATION_VERSION } from '../../../src/shard/messages/command.ts'
 
-/** The release whose newest cluster version is `version`. */
+/**
+ * The release whose newest cluster version is `version`. Below `OLDEST_SERVED` it lacks the gates
+ * of the real release, and only serves to create a cluster that must be migrated.
+ */
 export function releaseAt(version: number): Release {
   return releaseOf(RELEASE.versions.slice(0, version))
 }
-
-/** The first release, which has no cluster versions or commands that need one. */
-export const FIRST = releaseAt(1)
 
 /** The previous release, which lacks the newest cluster version. */
 export const BEFORE = releaseAt(RELEASE.supported.newest - 1)
