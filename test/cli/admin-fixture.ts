@@ -140,6 +140,7 @@ const TASKS: readonly wire.TaskInfo.$Properties[] = [
     left: 12,
     bytesLeft: 3 * GIB,
     lately: 2,
+    latelyMs: 60_000,
     bytesLately: GIB,
     waiting: [
       { shard: 2, code: 'CATCHING_UP', detail: '10/90' },

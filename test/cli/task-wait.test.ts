@@ -53,7 +53,12 @@ describe('waiting for a task', () => {
   ] as const) {
     it(`fits "${shown}" into a terminal of 80 columns`, async () => {
       const text = 'replace node 3 with 10.0.0.4:7401'
-      const figures = { left: 12, bytesLeft: 300 * 2 ** 20, bytesLately: 120 * 2 ** 20 }
+      const figures = {
+        left: 12,
+        bytesLeft: 300 * 2 ** 20,
+        bytesLately: 120 * 2 ** 20,
+        latelyMs: 60_000,
+      }
       const states = ['running', 'done']
       const admin = fakeAdmin({
         ListTasks: () => ({ tasks: [{ id: 1, state: states.shift()!, text, ...figures, ...why }] }),
@@ -69,7 +74,7 @@ describe('waiting for a task', () => {
   for (const [what, task] of Object.entries({
     failed: { state: 'failed', note: '1 of 1 moves did not fit any more: node 4 was removed' },
     'was cancelled': { state: 'cancelled', note: 'cancelled by ada' },
-    'an earlier release ended without its move': {
+    'is stored as done without its move': {
       state: 'done',
       note: '1 of 1 moves did not fit any more',
     },
@@ -83,9 +88,8 @@ describe('waiting for a task', () => {
 })
 
 describe('the time left of a task', () => {
-  it('follows from the period that the node measured, which on an older node is a minute', () => {
+  it('follows from the period that the node measured', () => {
     assert.equal(timeLeftText({ left: 6, lately: 2, latelyMs: 3000 }), '9s')
-    assert.equal(timeLeftText({ left: 6, lately: 2, latelyMs: 0 }), '3m 0s')
   })
 
   it('is not estimated from the first move of a young task', () => {

@@ -105,7 +105,7 @@ export function planOf({ text }: Task): string {
 export function timeLeftText(task: Task): string {
   const { left, lately, bytesLeft, bytesLately, latelyMs, secondsLeft } = task
   if (secondsLeft) return formatSeconds(secondsLeft)
-  const seconds = latelyMs ? latelyMs / 1000 : 60
+  const seconds = (latelyMs ?? 0) / 1000
   // Moves run concurrently, so the time until the first has finished says little about their rate.
   if (seconds < 60 && lately === 1) return ''
   const [remaining, moved] = bytesLately ? [bytesLeft, bytesLately] : [left, lately]
@@ -131,8 +131,8 @@ export function progressText(tasks: readonly Task[], width = Infinity): string {
   const sum = (of: (task: Task) => number | null | undefined): number =>
     tasks.reduce((total, task) => total + (of(task) ?? 0), 0)
   const [left, bytes] = [sum((task) => task.left), sum((task) => task.bytesLeft)]
-  const rate = sum(
-    ({ bytesLately, latelyMs }) => ((bytesLately ?? 0) * 1000) / (latelyMs || 60_000),
+  const rate = sum(({ bytesLately, latelyMs }) =>
+    latelyMs ? ((bytesLately ?? 0) * 1000) / latelyMs : 0,
   )
   const unit = tasks.every(({ kind }) => kind === 'split') ? 'split' : 'replica'
   // The tasks share the senders, so one speeds up when another ends.

@@ -110,7 +110,7 @@ function throwIfFailed(task: Task): void {
   throw new CliError(EXIT_FAILED, `task ${task.id ?? 0} ${what}${why}${advice}`)
 }
 
-/** Earlier releases record a task whose moves were dropped as `done`, with this note. */
+/** A stored task whose moves were dropped may have the state `done`, with this note. */
 function stateOf({ state, note }: Task): string {
   const hasDropped = state === 'done' && (note ?? '').endsWith('moves did not fit any more')
   return hasDropped ? 'failed' : (state ?? 'ended')
