@@ -1,49 +1,26 @@
 /** What the edits of an offline session mean in a merge and a redo, and what they cost. */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
-import { RigCluster } from '../rig/rig-cluster.ts'
-import { RigSdk } from '../rig/rig-sdk.ts'
-
-let cluster: RigCluster
-let sdk: RigSdk
-let office: Client
-let van: Client
-let key: string
-let serial = 0
+import { OfflineSession } from '../../../src/client/api/client.ts'
+import {
+  cluster,
+  fetched,
+  key,
+  office,
+  redoAfterConflict,
+  restarted,
+  run,
+  sdk,
+  stored,
+  useCluster,
+  van,
+  wallMicros,
+} from './office-and-van.ts'
 
 const random = new SeededRandom(7)
-const run = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
-const wallMicros = (): number => cluster.time.nowMs * 1000
-const stored = async () => (await run(office.get(key)))?.value
-const restarted = (session: OfflineSession) =>
-  OfflineSession.import(session.export(), { wallMicros })
 const increment = (path: string, value = 1) => ({ op: 'increment', path, value }) as const
 const noise = (length: number): string =>
   Buffer.from(Uint8Array.from({ length }, () => random.integer(97, 122))).toString()
-
-async function fetched(value?): Promise<OfflineSession> {
-  key = `key-${++serial}`
-  if (value !== undefined) await run(office.put(key, value))
-  const session = van.offlineSession({ wallMicros })
-  await run(session.fetch(van, [key]))
-  return session
-}
-
-async function redoAfterConflict(session: OfflineSession, options = {}): Promise<void> {
-  await run(session.redo(van, await sdk.conflictsOf(session.commit(van, options))))
-  await run(session.commit(van, options))
-}
-
-function useCluster(): void {
-  before(async () => {
-    cluster = await RigCluster.started({ nodes: 1, settings: { initialShards: 2 } })
-    sdk = new RigSdk(cluster)
-    office = await sdk.connect('office')
-    van = await sdk.connect('van')
-  })
-  afterEach(() => cluster.assertHealthy())
-}
 
 describe('an offline put that is redone', () => {
   useCluster()

@@ -1,46 +1,25 @@
 /** Offline patches and appends that meet the changes of another writer. */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
 import { isRedoFailed, RingKvError } from '../../../src/client/index.ts'
-import { RigCluster } from '../rig/rig-cluster.ts'
-import { RigSdk } from '../rig/rig-sdk.ts'
+import {
+  cluster,
+  fetched,
+  key,
+  office,
+  redoAfterConflict,
+  restarted,
+  run,
+  sdk,
+  stored,
+  useCluster,
+  van,
+} from './office-and-van.ts'
 
 describe('offline edits after the changes of another writer', () => {
-  let cluster: RigCluster
-  let sdk: RigSdk
-  let office: Client
-  let van: Client
-  let key: string
-  let serial = 0
-
-  const run = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
-  const wallMicros = (): number => cluster.time.nowMs * 1000
-  const stored = async () => (await run(office.get(key)))?.value
-  const restarted = (session: OfflineSession) =>
-    OfflineSession.import(session.export(), { wallMicros })
   const increment = (path: string) => ({ op: 'increment', path, value: 5 }) as const
 
-  async function fetched(value, options = {}): Promise<OfflineSession> {
-    key = `key-${++serial}`
-    await run(office.put(key, value, options))
-    const session = van.offlineSession({ wallMicros })
-    await run(session.fetch(van, [key]))
-    return session
-  }
-
-  async function redoAfterConflict(session: OfflineSession): Promise<void> {
-    await run(session.redo(van, await sdk.conflictsOf(session.commit(van))))
-    await run(restarted(session).commit(van))
-  }
-
-  before(async () => {
-    cluster = await RigCluster.started({ nodes: 1, settings: { initialShards: 1 } })
-    sdk = new RigSdk(cluster)
-    office = await sdk.connect('office')
-    van = await sdk.connect('van')
-  })
-  afterEach(() => cluster.assertHealthy())
+  useCluster(1)
 
   for (const [name, merge] of [['id'], ['sku', { '/parts': 'key:sku' }]] as const) {
     it(`redoes each step on the element with the same ${name}`, async () => {
