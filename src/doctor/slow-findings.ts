@@ -1,4 +1,5 @@
 /** `kvctl doctor` rules for nodes whose disk or links are slow. */
+import { lowerMedian } from '../base/median.ts'
 import { finding, onsetOf, symptomsOf, type Cluster, type Finding } from './finding.ts'
 
 /**
@@ -37,7 +38,7 @@ function reportedSlowness(cluster: Cluster): Finding[] {
 function slowDisks(cluster: Cluster): Finding[] {
   const reports = symptomsOf(cluster, 'log-write').sort((a, b) => (a.value ?? 0) - (b.value ?? 0))
   // The lower median, so that of two nodes the faster one is the reference.
-  const usualMs = reports[Math.floor((reports.length - 1) / 2)]?.value ?? 0
+  const usualMs = lowerMedian(reports.map(({ value }) => value ?? 0)) ?? 0
   return reports.flatMap((symptom) => {
     const [node, ms] = [symptom.node ?? 0, symptom.value ?? 0]
     const isOutlier = ms >= SLOW_MS && ms >= SLOW_FACTOR * usualMs

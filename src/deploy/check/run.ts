@@ -1,4 +1,5 @@
 /** Runs the preflight checks: collects facts from all hosts and evaluates them. Changes nothing. */
+import { lowerMedian } from '../../base/median.ts'
 import { systemClock } from '../../base/clock.ts'
 import { messageOf } from '../../base/message-of.ts'
 import { settleInParallel } from '../../base/parallel.ts'
@@ -39,7 +40,8 @@ export async function checkHosts(
     const onOneLine = text.replaceAll('\n', '; ')
     return [{ host: hosts[index]!.address, check: 'ssh', verdict: 'fail', text: onOneLine }]
   })
-  const medianAheadMs = median([...reports.values()].flatMap(({ aheadMs }) => aheadMs ?? []))
+  const medianAheadMs =
+    lowerMedian([...reports.values()].flatMap(({ aheadMs }) => aheadMs ?? [])) ?? 0
   const findings = hosts.flatMap((host) => {
     const report = reports.get(host.address)
     if (report === undefined) return []
@@ -84,8 +86,4 @@ async function clockAhead(remote: Remote, host: Host): Promise<number | undefine
     if (best === undefined || tookMs < best.tookMs) best = { tookMs, aheadMs }
   }
   return best?.aheadMs
-}
-
-function median(numbers: readonly number[]): number {
-  return numbers.toSorted((a, b) => a - b)[Math.floor((numbers.length - 1) / 2)] ?? 0
 }

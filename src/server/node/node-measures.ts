@@ -1,4 +1,5 @@
 /** Computes the gauges of a node from the state of its subsystems. */
+import { lowerMedian } from '../../base/median.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import { VERSION } from '../../base/version.ts'
@@ -121,10 +122,10 @@ function peerMeasures(
     1e3,
   )
   return {
-    clockOffsetSeconds: (time.aheadOf(self) ?? 0) / 1e6 - medianOf(offsets),
+    clockOffsetSeconds: (time.aheadOf(self) ?? 0) / 1e6 - (lowerMedian(offsets) ?? 0),
     roundTripSeconds: {
       min: roundTrips[0] ?? 0,
-      median: medianOf(roundTrips),
+      median: lowerMedian(roundTrips) ?? 0,
       max: roundTrips.at(-1) ?? 0,
     },
     peersUnreachable: others.filter((node) => peers.isUnresponsive(node)).length,
@@ -133,10 +134,6 @@ function peerMeasures(
 
 function sortedSeconds(times: readonly (number | undefined)[], perSecond: number): number[] {
   return times.flatMap((each) => (each === undefined ? [] : each / perSecond)).sort((a, b) => a - b)
-}
-
-function medianOf(sorted: readonly number[]): number {
-  return sorted[(sorted.length - 1) >> 1] ?? 0
 }
 
 function protectionMeasures(

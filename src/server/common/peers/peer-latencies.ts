@@ -2,9 +2,10 @@
  * The round trips to the nodes that share a replica set with this one, and the latencies that they
  * report of themselves. Other peers are ignored, so the cost does not grow with the cluster.
  */
+import { lowerMedian } from '../../../base/median.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import type { Latencies } from '../../../net/peer/transport.ts'
-import { lowerMedian, type RoundTrips } from '../../flow/signals/round-trips.ts'
+import type { RoundTrips } from '../../flow/signals/round-trips.ts'
 import type { FailureDetector } from './failure-detector.ts'
 
 export class PeerLatencies {
@@ -64,7 +65,7 @@ export class PeerLatencies {
     const reported = [...this.neighbors].map(([peer, reported]) => {
       return this.detector.isReachable(peer) ? (reported?.[of] ?? 0) / 1000 : 0
     })
-    return lowerMedian(reported.filter((ms) => ms > 0))
+    return lowerMedian(reported.filter((ms) => ms > 0)) ?? Infinity
   }
 
   /** The reachable neighbors with a round trip above `ms`, ascending. */
@@ -78,6 +79,10 @@ export class PeerLatencies {
   private leastOfQuorum(valueOf: (peer: NodeId) => number): number {
     const ofPeer = (peer: NodeId): number =>
       this.detector.isReachable(peer) ? valueOf(peer) : Infinity
-    return this.sets.reduce((least, set) => Math.min(least, lowerMedian(set.map(ofPeer))), Infinity)
+    // Of the round trips to a set's followers, the lower median completes a quorum.
+    return this.sets.reduce(
+      (least, set) => Math.min(least, lowerMedian(set.map(ofPeer)) ?? Infinity),
+      Infinity,
+    )
   }
 }

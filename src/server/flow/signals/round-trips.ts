@@ -1,4 +1,5 @@
 /** The round trips to the peers, from the echoes in their heartbeats. All are in milliseconds. */
+import { lowerMedian } from '../../../base/median.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import type { ClockSample } from '../../../net/peer/transport.ts'
@@ -59,7 +60,7 @@ export class RoundTrips {
       else if (seconds.push(heartbeats.at(-1)!) > SECONDS_KEPT) seconds.shift()
       if (seconds.length > 0) leasts.push(Math.min(...seconds))
     }
-    this.typicalMs = leasts.length === 0 ? 0 : lowerMedian(leasts)
+    this.typicalMs = lowerMedian(leasts) ?? 0
     this.farthestMs = Math.max(0, ...leasts)
   }
 
@@ -76,16 +77,11 @@ export class RoundTrips {
 
   /** What a message takes now, with queueing; Infinity if the peer has never responded. */
   medianMs(peer: NodeId): number {
-    return lowerMedian(this.links.get(peer)?.heartbeats ?? [])
+    return lowerMedian(this.links.get(peer)?.heartbeats ?? []) ?? Infinity
   }
 
   /** The least since this node started, in which queueing has no part; 0 if there is none. */
   leastMs(peer: NodeId): number {
     return this.links.get(peer)?.leastMs ?? 0
   }
-}
-
-/** Infinity without values. Of the round trips to followers, this one completes a quorum. */
-export function lowerMedian(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[(values.length - 1) >> 1] ?? Infinity
 }
