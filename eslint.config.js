@@ -75,7 +75,7 @@ export default tseslint.config(
   {
     // Cores are deterministic: no clock, timers, promises or I/O (docs/internals/architecture.md).
     files: CORES,
-    ignores: ['src/migrations/{cluster,directory}.ts'],
+    ignores: ['src/migrations/{cluster,guard}.ts'],
     rules: {
       'no-restricted-globals': [
         'error',

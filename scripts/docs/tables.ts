@@ -1,29 +1,13 @@
 /** The tables that are generated into pages which are otherwise written by hand. */
 import { format, resolveConfig } from 'prettier'
-import { FEATURES } from '../../src/base/features.ts'
 import { MEMORY_MIN_BYTES, partsOf, type MemoryParts } from '../../src/config/memory.ts'
 import { LIMITS } from '../../src/flow/limits.ts'
-import { RELEASE } from '../../src/base/release.ts'
 
 type Rows = readonly (readonly string[])[]
 
 /** By page and by the name in a table's markers: its rows, starting with the titles. */
 export const TABLES: Readonly<Record<string, Readonly<Record<string, Rows>>>> = {
-  'docs/operations/upgrade.md': { versions: versionRows() },
   'docs/internals/overload.md': { limits: limitRows(), memory: memoryRows() },
-}
-
-function versionRows(): Rows {
-  const rows = RELEASE.versions.map(({ software, evaluation }, index) => {
-    const features = Object.values(FEATURES).filter(({ since }) => since === index + 1)
-    return [
-      `${index + 1}`,
-      software,
-      `${evaluation}`,
-      features.map(({ title }) => title).join('; '),
-    ]
-  })
-  return [['Cluster version', 'First release', 'Evaluation version', 'Enables'], ...rows]
 }
 
 function limitRows(): Rows {

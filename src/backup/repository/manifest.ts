@@ -114,7 +114,7 @@ export type ClusterState = z.infer<typeof CLUSTER_STATE>
 
 /** The ids under which a cluster of this version has the rows of a keyspace, and its receipts. */
 export function withCompanion(keyspace: number, clusterVersion = 0): number[] {
-  const hasReceipts = clusterVersion >= FEATURES.offlineReceipts.since
+  const hasReceipts = clusterVersion >= FEATURES.offlineReceipts
   return hasReceipts ? [keyspace, companionOf(keyspaceId(keyspace))] : [keyspace]
 }
 

@@ -38,7 +38,7 @@ export function obstaclesOf(
   }
   if (keyspaces.length === 0)
     obstacles.push('the repository has no keyspace at this moment; choose an earlier one with --at')
-  const { since } = FEATURES.offlineReceipts
+  const since = FEATURES.offlineReceipts
   const hasReceipts = keyspaces.some(({ source }) => filesOfSource(source.receipts).length > 0)
   if (hasReceipts && facts.clusterVersion < since) {
     obstacles.push(

@@ -597,7 +597,7 @@ export class Dispatcher implements CallOwner {
   private keepOf(id: SentId, keys: readonly OperationKey[]): Keep {
     return (done) => {
       const [first] = keys
-      if (first === undefined || this.routes.clusterVersion < FEATURES.keptOutcomes.since) {
+      if (first === undefined || this.routes.clusterVersion < FEATURES.keptOutcomes) {
         done(false)
         return
       }

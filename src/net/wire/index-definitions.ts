@@ -5,14 +5,13 @@ import {
   type FieldType,
   type IndexSpec,
 } from '../../model/collections.ts'
-import { hasCode, invalid, RingKvError } from '../../base/errors.ts'
-import { FEATURES } from '../../base/features.ts'
+import { invalid } from '../../base/errors.ts'
 import { keyOfBytes } from '../../base/ids.ts'
 import type { wire } from './protobuf.ts'
 
 type Definition = wire.IndexDefinition.$Properties
 
-/** With a type, `fields` stays empty, so a node that knows no types refuses the index. */
+/** With a type, `fields` stays empty. */
 export function encodeIndex({ name, fields, types }: IndexSpec): Definition {
   if (types === undefined) return { name, fields: [...fields] }
   return { name, typedFields: fields.map((path, at) => ({ path, type: types[at] ?? '' })) }
@@ -41,17 +40,4 @@ export function decodeCollection(info: wire.CollectionInfo.$Properties): Collect
     merge: info.merge!.map(({ path, rule }) => ({ path: path!, rule: rule! })),
     indexes: info.indexes!.map(decodeIndexInfo),
   }
-}
-
-/** Explains how release 0.10.0 refuses an index with types. Any other error is returned as is. */
-export function explainRefusal(error: unknown, indexes: readonly Definition[]): unknown {
-  const isRefused = ({ name, typedFields }: Definition): boolean =>
-    Boolean(typedFields?.length) &&
-    String(error).includes(`index "${name}" must have 1 to 4 fields, not 0`)
-  if (!hasCode(error, 'INVALID_ARGUMENT') || !indexes.some(isRefused)) return error
-  return new RingKvError(
-    'UNIMPLEMENTED',
-    `a field with a type requires cluster version ${FEATURES.typedIndexes.since}: ` +
-      '"kvctl cluster show" lists the nodes that run older software',
-  )
 }

@@ -1,12 +1,11 @@
 /** The failure-domain rule in a cluster of three hosts with two nodes each. */
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../../src/base/features.ts'
 import { problemsOf } from '../../../src/doctor/status-problems.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import type { Descriptor } from '../../../src/shard/descriptor.ts'
 import { assertDistinctHosts } from '../../sim/failure-domains.ts'
 import { CheckedLoad } from '../rig/checked-load.ts'
-import { releaseAt } from '../rig/releases.ts'
+import { BEFORE } from '../rig/releases.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import { RigOperator } from '../rig/rig-operator.ts'
 
@@ -182,7 +181,7 @@ describe('nodes without labels on shared machines', () => {
   })
 
   it('are separated if an older release has placed them together', async () => {
-    await start('ababcc', { release: releaseAt(FEATURES.sharedMachines.since - 1) })
+    await start('ababcc', { release: BEFORE })
     await spreadOver('abc')
     assert(shards().some(hasMoved))
   })

@@ -1,10 +1,9 @@
 /** Clients leave no outcomes behind, and those that do cannot stop the others. */
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../../src/base/features.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { isOutcomeUnknown, type UnresolvedOperation } from '../../../src/client/wire/errors.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
-import { releaseAt } from '../rig/releases.ts'
+import { BEFORE } from '../rig/releases.ts'
 import { keysOfShards, RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import { RigOperator } from '../rig/rig-operator.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -206,7 +205,7 @@ describe('unknown outcomes that never stop', () => {
   })
 
   it('hold back the marks before the cluster version that can keep them', async () => {
-    await start({ release: releaseAt(FEATURES.keptOutcomes.since - 1) })
+    await start({ release: BEFORE })
     const kv = await sdk.connect('server')
     const doubts = await abortWrites(kv)
     assert((await settled()) > OUTCOMES_MAX)

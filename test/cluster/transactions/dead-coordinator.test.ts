@@ -1,8 +1,7 @@
 /** The locks of a failed coordinator delay a request no longer than a failover may. */
 import assert from 'node:assert/strict'
-import { FEATURES } from '../../../src/base/features.ts'
 import { hasCode } from '../../../src/base/errors.ts'
-import { releaseAt } from '../rig/releases.ts'
+import { BEFORE } from '../rig/releases.ts'
 import type { RigClient } from '../rig/rig-client.ts'
 import { keysOfShards, RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
@@ -99,7 +98,7 @@ describe('the keys of a failed coordinator', () => {
   })
 
   it('are left to the sweep while a node may run the previous release', async () => {
-    const release = releaseAt(FEATURES.namedCoordinators.since - 1)
+    const release = BEFORE
     const { victim, pairs } = await prepared({ nodes: 3, release }, false)
     cluster.crash(victim.id)
     assert((await longestWaitMs(victim, pairs)) > 2_000)

@@ -286,14 +286,6 @@ export const CONFLICTS: MutantGroup = {
       caughtBy: { tests: [TTL] },
     },
     {
-      name: 'ttl-before-cluster-version',
-      rule: 'a relative TTL enters the log only once every replica can apply it',
-      where: 'src/base/features.ts',
-      find: 'relativeTtls: gated(8',
-      put: 'relativeTtls: gated(7',
-      caughtBy: { tests: [TTL] },
-    },
-    {
       name: 'follower-skips-reads',
       rule: 'a read of a locked key also stops its transaction on replicas that produce no reply',
       where: 'src/shard/evaluation/transaction-work.ts',

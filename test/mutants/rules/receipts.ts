@@ -97,7 +97,7 @@ export const RECEIPTS_GROUP: MutantGroup = {
       name: 'receipts-not-backed-up',
       rule: 'a backup has the receipts of its keyspaces',
       where: 'src/backup/repository/manifest.ts',
-      find: 'clusterVersion >= FEATURES.offlineReceipts.since',
+      find: 'clusterVersion >= FEATURES.offlineReceipts',
       put: 'clusterVersion < 0',
       caughtBy: { tests: [BACKUP] },
     },

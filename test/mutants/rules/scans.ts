@@ -27,14 +27,6 @@ export const SCANS: MutantGroup = {
       caughtBy: PAGE_TESTS,
     },
     {
-      name: 'reverse-scan-before-its-version',
-      rule: 'a reverse scan is rejected until every node supports it',
-      where: 'src/base/features.ts',
-      find: 'reverseScans: gated(7',
-      put: 'reverseScans: gated(1',
-      caughtBy: CLUSTER_TESTS,
-    },
-    {
       name: 'cursor-changes-direction',
       rule: 'a cursor continues a scan only in its own direction',
       where: 'src/server/gateway/codec/read-codec.ts',

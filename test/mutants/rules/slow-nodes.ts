@@ -105,14 +105,6 @@ export const SLOW_NODES: MutantGroup = {
       caughtBy: CLUSTER,
     },
     {
-      name: 'slow-flag-unknown-to-older-nodes',
-      rule: 'below cluster version 13, a slow node sets a flag that older nodes obey',
-      where: 'src/server/node/leader-fitness.ts',
-      find: '{ slow: cause, resting: true }',
-      put: '{ slow: cause }',
-      caughtBy: CLUSTER,
-    },
-    {
       name: 'distant-node-evicts-pinned-leader',
       rule: 'a distant node keeps the leaders that an administrator chose',
       where: 'src/server/node/leader-fitness.ts',

@@ -5,7 +5,7 @@ import { indexSpec, type FieldType } from '../../../model/collections.ts'
 import { hasCode } from '../../../base/errors.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import { quoted } from '../../../base/printable.ts'
-import { encodeIndex, explainRefusal } from '../../../net/wire/index-definitions.ts'
+import { encodeIndex } from '../../../net/wire/index-definitions.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOfName } from '../../../syntax/key-names.ts'
 import type { CliSession } from '../common/session.ts'
@@ -122,7 +122,7 @@ Examples:
           const isPath = flags.file === undefined && /\/|^-$|\.(ya?ml|json)$/i.test(request.name!)
           if (isPath && hasCode(error, 'INVALID_ARGUMENT'))
             error.message += '; to read the definition from a file, put --file before its path'
-          throw explainRefusal(error, request.indexes!)
+          throw error
         })
       defined.warnings.forEach(printWarning)
       if (defined.unfenced) process.stderr.write(UNFENCED)
