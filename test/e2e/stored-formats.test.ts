@@ -247,6 +247,17 @@ describe('stored data of earlier releases', () => {
     for (const { shard } of shards) await kvctl('shard', 'check', String(shard))
   })
 
+  it('migrates format 13 after its placement group was recovered', async () => {
+    unpack(13, 'stopped')
+    const flags = ['--data', join(directory, 'node-1'), '--apply', '--accept-loss']
+    const recovery = run(['placement-recover', ...flags])
+    assert.equal((await recovery.exit()).code, 0, recovery.stderr)
+    start()
+    kv = await RingKv.connect(addresses, { timeoutMs: MINUTE_MS })
+    await awaitLeaders()
+    await assertContents(kv)
+  })
+
   it('leaves format 1 untouched when the initial members are not configured', async () => {
     unpack(1, 'stopped')
     const data = join(directory, 'node-1')

@@ -1,12 +1,14 @@
 /** This release beside, and then instead of, real nodes whose cluster version it does not serve. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { FATAL_EXIT_CODES } from '../../src/base/errors.ts'
 import { RELEASE } from '../../src/base/release.ts'
 import { issueCertificates } from '../formats/applications.ts'
-import { Child } from '../e2e/harness/child.ts'
+import { nodeFlags, NODES, shiftedClock, unpackFixture } from '../formats/fixture.ts'
+import { Child, killAll } from '../e2e/harness/child.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 import { olderBuild } from '../e2e/harness/older-build.ts'
 import { freePorts } from '../e2e/harness/ports.ts'
@@ -14,8 +16,7 @@ import { kvdProgram } from '../e2e/harness/program.ts'
 import { Cluster, tlsFlags } from '../e2e/harness/real-cluster.ts'
 import { CertificateSandbox } from '../security/support.ts'
 
-/** The commit of release 0.13.0. */
-const OLD_RELEASE = 'e8f82c29'
+const COMMITS = { '0.13.0': 'e8f82c29', '0.15.0': 'b6a426b5' }
 
 /** The hash of each file below the directory, by name. */
 function filesOf(directory: string): Record<string, string> {
@@ -31,18 +32,18 @@ function filesOf(directory: string): Record<string, string> {
 
 async function assertRefused(node: Child): Promise<void> {
   assert.equal((await node.exit()).code, FATAL_EXIT_CODES['version-refused'], node.stderr)
-  assert.match(node.stderr, /cluster version 13.*finalize with 0.14 or 0.15, or stop all nodes/)
+  assert.match(node.stderr, /older release.*finalize with 0.14 or 0.15, or stop all nodes/)
 }
 
-describe('a secure cluster of release 0.13.0', function () {
+describe('a cluster below the oldest served version', function () {
   this.timeout(240_000)
   const cleanups: (() => unknown)[] = []
   after(async () => {
     for (const end of cleanups) await end()
   })
 
-  it('refuses a rolling upgrade without a change, and migrates once all nodes were stopped', async function () {
-    const older = olderBuild(OLD_RELEASE) ?? this.skip()
+  it('refuses this release beside secure nodes of 0.13, and migrates once all were stopped', async function () {
+    const older = olderBuild(COMMITS['0.13.0']) ?? this.skip()
     const sandbox = new CertificateSandbox()
     cleanups.push(
       () => older.remove(),
@@ -79,5 +80,45 @@ describe('a secure cluster of release 0.13.0', function () {
     await eventually('the version is the newest', async () => {
       return (await third.admin.call('ShowVersion')).version === RELEASE.supported.newest
     })
+  })
+
+  it('refuses this release beside nodes of 0.15 until they have finalized', async function () {
+    const older = olderBuild(COMMITS['0.15.0']) ?? this.skip()
+    const directory = mkdtempSync(join(tmpdir(), 'ringkv-migration-'))
+    const nodes: Child[] = []
+    cleanups.push(
+      () => killAll(nodes),
+      () => older.remove(),
+      () => rmSync(directory, { recursive: true }),
+    )
+    const { clusterId, endedAtMs } = unpackFixture(1, 'stopped', directory)
+    const environment = shiftedClock(endedAtMs + 60_000 - Date.now())
+    const addresses = (await freePorts(NODES.length)).map((port) => `127.0.0.1:${port}`)
+    const start = (program: string, node: number): Child => {
+      nodes.push(
+        new Child(program, nodeFlags(node, clusterId, addresses, directory), { environment }),
+      )
+      return nodes.at(-1)!
+    }
+    const succeeds = (address: string, ...args: string[]) =>
+      eventually(`kvctl ${args.join(' ')}`, async () => {
+        return (await new Child(older.kvctl, [...args, '--endpoints', address]).exit()).code === 0
+      })
+    for (const node of [1, 2]) start(older.kvd, node)
+    await succeeds(addresses[0]!, 'put', 'key', 'at the held version 1')
+    const data = join(directory, 'node-3')
+    const before = filesOf(data)
+    await assertRefused(start(kvdProgram(), 3))
+    assert.deepEqual(filesOf(data), before)
+
+    const identity = readFileSync(join(data, 'node.json'), 'utf8')
+    const third = start(older.kvd, 3)
+    await succeeds(addresses[0]!, 'cluster', 'finalize')
+    await killAll([third])
+    // As if it had crashed before it learned of the new version.
+    const lagging = { ...(JSON.parse(identity) as object), bootCounter: 100 }
+    writeFileSync(join(data, 'node.json'), JSON.stringify(lagging))
+    await start(kvdProgram(), 3).waitForOutput('node started')
+    await succeeds(addresses[2]!, 'get', 'key')
   })
 })
