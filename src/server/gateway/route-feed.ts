@@ -57,6 +57,7 @@ export class RouteFeed {
   }
 
   leaderChanged(shard: ShardId): void {
+    if (this.cluster.isMigrating) return
     this.changedShards.add(shard)
     this.schedule()
   }
@@ -124,7 +125,8 @@ export class RouteFeed {
       maxSkewMicros: maxSkewMicros(this.cluster.limits),
       clusterVersion: view.clusterVersion.number,
       mapVersion: view.version,
-      shards,
+      // To a client, a cluster that is migrating is still starting.
+      shards: this.cluster.isMigrating ? [] : shards,
       nodes: view.nodes().map(({ id, addresses }) => ({ id, address: addresses.rpc })),
       keyspaces: view.keyspaces().map(({ id, name, partition, collections = [] }) => ({
         id,

@@ -160,8 +160,8 @@ export const CLOCKS: MutantGroup = {
       name: 'serves-without-the-time',
       rule: 'a leader that does not know the cluster time serves no requests',
       where: 'src/server/store/replica/shard-leader.ts',
-      find: '      environment.conditions.isTimeKnown\n',
-      put: '      (environment.conditions.isTimeKnown || !this.hasEnded)\n',
+      find: 'environment.conditions.isTimeKnown',
+      put: '(environment.conditions.isTimeKnown || !this.hasEnded)',
       caughtBy: { tests: [CLUSTER] },
     },
     {
