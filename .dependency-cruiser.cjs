@@ -187,6 +187,7 @@ const MIGRATIONS = {
     'placement/(commands/apply-cluster|commands/cluster-version|map/cluster-view)',
   ],
   formats: ['placement/commands/command', 'server/store/placement/placement-row'],
+  'replica-state': ['shard/state/meta-row'],
   cluster: ['server/.*'],
   guard: ['server/process/node-process'],
   directory: ['storage/data-directory'],

@@ -39,6 +39,8 @@ interface VersionFeatures {
   readonly evaluation: number
   /** Size in bytes from which a value is stored in a separate row; undefined = never. */
   readonly largeBytes?: number
+  /** Whether the head row of such a value holds the rest of its version. */
+  readonly hasOutlines?: boolean
 }
 
 /** The cluster versions that a build supports. The simulator also runs older and newer releases. */
@@ -69,7 +71,7 @@ export const RELEASE: Release = releaseOf([
   { software: '0.12.0', evaluation: 8, largeBytes: 65_536 },
   { software: '0.13.0', evaluation: 9, largeBytes: 65_536 },
   { software: '0.14.0', evaluation: 10, largeBytes: 65_536 },
-  { software: '0.16.0', evaluation: 11, largeBytes: 65_536 },
+  { software: '0.16.0', evaluation: 11, largeBytes: 2048, hasOutlines: true },
 ])
 
 /**

@@ -56,6 +56,7 @@ import type { Garbage } from './state/garbage.ts'
 import type { HeadEntry } from './state/head-entry.ts'
 import type { HeadCacheBudget } from './state/head-cache-budget.ts'
 import { shardTableBounds, tableBounds, type KeyBounds } from './rows/keys.ts'
+import type { LargeFormat } from './rows/large-rows.ts'
 import { commandBlocker } from './entries/command-locks.ts'
 import { decodeMeta, encodeMeta, type MetaRow, type NewShard } from './state/meta-row.ts'
 import type { NameFences } from './state/name-fences.ts'
@@ -69,7 +70,7 @@ import {
   needsOmittedValue,
 } from './entries/needed-rows.ts'
 import { confirmReads, type ConfirmResult } from './reads/confirm.ts'
-import { HeadsToSend, type StoredHeads } from './entries/stored-heads.ts'
+import { adoptHead, HeadsToSend, type StoredHeads } from './entries/stored-heads.ts'
 import type { UnforgottenCommit } from './state/outcomes.ts'
 import {
   committedIntent,
@@ -157,6 +158,7 @@ export class ShardMachine {
       dropped: new DroppedKeyspaces(),
       inherits: [],
       large: undefined,
+      listedSince: NEVER,
     }
     return new ShardMachine(new ShardState(meta, caches))
   }
@@ -473,7 +475,7 @@ export class ShardMachine {
 
   /** Caches a leader's heads. Call immediately before `apply` of the entry that they belong to. */
   adoptHeads({ all }: StoredHeads): void {
-    for (const head of all) this.state.heads.adopt(head)
+    for (const head of all) adoptHead(this.state, head)
   }
 
   /** Whether an entry has begun and not ended. */
@@ -483,7 +485,7 @@ export class ShardMachine {
 
   /** Whether scans wait for the next batch, which should therefore be written at once. */
   get awaitsStage(): boolean {
-    return this.state.heads.hasPendingOutlines
+    return this.state.heads.hasPendingStranded
   }
 
   /** Approximate bytes of the large values that are in memory for entries that have not ended. */
@@ -533,20 +535,20 @@ export class ShardMachine {
   /** Changes nothing unless it returns the run. */
   private begin(index: number, batch: Batch, limits: ApplyLimits): EntryRun | ApplyWait {
     const { state } = this
-    const { hasOutlines } = state.heads
-    // The right-hand shard must not inherit outlines.
+    const { hasStranded } = state.heads
+    // The right-hand shard must not inherit stranded outlines.
     const splits = batch.commands.some(isSplit)
-    if (hasOutlines && (splits || needsOmittedValue(state, batch))) return BLOCKED
+    if (hasStranded && (splits || needsOmittedValue(state, batch))) return BLOCKED
     if (this.fetch?.filled === true) this.fetched = this.fetch
     if (this.isCurrent(batch)) {
       const keeps = splits ? undefined : (bytes: number) => this.keeps(bytes, limits)
       this.fetch = missingRows(state, batch, keeps, this.fetched)
       if (this.fetch !== undefined) return { kind: 'needs', fetch: this.fetch }
     }
-    // One entry at a time has outlines, so that scans get their turn in between.
-    if (hasOutlines && this.fetched?.isPartial === true) return BLOCKED
+    // One entry at a time strands outlines, so that scans get their turn in between.
+    if (hasStranded && this.fetched?.isPartial === true) return BLOCKED
     this.checkBatch(batch)
-    const keptBytes = hasOutlines || splits ? Infinity : limits.keptBytes
+    const keptBytes = hasStranded || splits ? Infinity : limits.keptBytes
     const rows = new EntryRows(
       state,
       (operation, fetched) => missingHistory(state, batch, operation, fetched),
@@ -613,15 +615,19 @@ export class ShardMachine {
   }
 
   /**
-   * From now on, stores values of at least `bytes` bytes in separate rows (rows/large-rows.ts). Has
-   * no effect if the replica already has a threshold.
+   * Stores the large values of future versions in this format (rows/large-rows.ts). A replica takes
+   * up a format only twice: its first, and the first with outlines.
    */
-  storeLargeFrom(bytes: number): void {
+  storeLargeAs({ bytes, hasOutlines }: LargeFormat): void {
     const { state } = this
-    state.large ??= {
-      bytes,
-      since: timestamp(Math.max(state.lastTimestamp, state.maxCommitTimestamp)),
-    }
+    const earlier = state.large
+    if (earlier !== undefined && (earlier.hasOutlines || !hasOutlines)) return
+    assert(bytes <= (earlier?.bytes ?? Infinity), 'the threshold of large values has risen')
+    // Versions that are imported into an empty replica have old timestamps.
+    state.large =
+      state.gcPoints.size === 0
+        ? { bytes, hasOutlines, since: NEVER }
+        : { bytes, hasOutlines, since: state.newestTimestamp, ...(earlier && { earlier }) }
   }
 
   /**
@@ -662,9 +668,9 @@ export class ShardMachine {
 
   // ---- reading ----------------------------------------------------------------------------------
 
-  /** Whether the dirty versions may be frozen: no entry has paused, and all have their values. */
+  /** Whether the dirty versions may be frozen: no entry has paused, and no outline is stranded. */
   get isScannable(): boolean {
-    return this.run === undefined && !this.state.heads.hasOutlines
+    return this.run === undefined && !this.state.heads.hasStranded
   }
 
   private readable(): ShardState {

@@ -8,7 +8,7 @@
  */
 import { crc32 } from '@node-rs/crc32'
 import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
-import type { Segment } from '../base/ids.ts'
+import { timestamp, type Segment } from '../base/ids.ts'
 import type { Row } from '../storage/engine.ts'
 import { SEGMENT_BYTES, SEGMENT_OFFSET, shardTableBounds, type KeyBounds } from './rows/keys.ts'
 import { decodeMeta, encodeMeta, versionRanges, type MetaRow } from './state/meta-row.ts'
@@ -79,6 +79,7 @@ export function metaUnder(meta: Uint8Array, segment: Segment): Buffer {
   // Garbage lists are inherited only within a segment, and a sender waits until it has copied its
   // own. If its stored row is from before that, it does not say whether the copy was complete.
   const sent = decodeMeta(meta)
-  const listedSince = sent.inherits.length === 0 ? sent.listedSince : undefined
+  const newest = timestamp(Math.max(sent.lastTimestamp, sent.maxCommitTimestamp))
+  const listedSince = sent.inherits.length === 0 ? sent.listedSince : newest
   return encodeMeta({ ...sent, segment, inherits: [], listedSince })
 }

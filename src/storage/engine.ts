@@ -23,7 +23,7 @@ import type { WriteBatch } from './write-batch.ts'
  * Values of at least this many bytes are stored in blob files, so that compaction does not have to
  * copy them.
  */
-export const BLOB_MIN_BYTES = 4096
+export const BLOB_MIN_BYTES = 2048
 
 /**
  * Concurrent gets share a thread until they have this many keys. Several threads utilize a disk
@@ -35,6 +35,12 @@ export interface Row {
   readonly key: Buffer
   readonly value: Buffer
 }
+
+/**
+ * A hint: whether the caller needs the value of this row. If not, the row is still returned, but
+ * possibly with a different value that is cheaper to read, such as `stored`.
+ */
+export type NeedsValue = (key: Buffer, stored: Buffer) => boolean
 
 /** A half-open range of keys and how much of it to read at once. */
 export interface ScanRange {
@@ -53,11 +59,7 @@ export interface ScanRange {
   readonly keysOnly?: boolean | undefined
   /** A hint for ranges of small rows: how many to read per round trip to the engine's threads. */
   readonly rowsPerTrip?: number | undefined
-  /**
-   * A hint: whether the caller needs the value of this row. If not, the row is still returned, but
-   * possibly with a different value that is cheaper to read, such as `stored`.
-   */
-  readonly needsValue?: ((key: Buffer, stored: Buffer) => boolean) | undefined
+  readonly needsValue?: NeedsValue | undefined
 }
 
 /** The reads that the engine and its snapshots offer. */
@@ -68,7 +70,11 @@ export interface EngineReader {
    * Returns the values in the order of the keys, using one round trip to the thread pool.
    * @param maxBytes the reader may omit the values after the one that reaches this total size
    */
-  multiGet(keys: readonly Buffer[], maxBytes?: number): Promise<(Buffer | undefined)[]>
+  multiGet(
+    keys: readonly Buffer[],
+    maxBytes?: number,
+    needsValue?: NeedsValue,
+  ): Promise<(Buffer | undefined)[]>
   /**
    * Returns one page of a range, in order. The range is exhausted when the page has fewer rows than
    * `limit` and fewer bytes than `maxBytes`; otherwise `rangeAfter` gives the remainder. Opening a

@@ -20,7 +20,7 @@ import { decodeKeyCursor, encodeKeyCursor } from '../../src/net/wire/key-cursor.
 import { encodeResumeToken } from '../../src/net/wire/watch-token.ts'
 import { decodeWatch } from '../../src/server/gateway/codec/watch-codec.ts'
 import { headKey } from '../../src/shard/rows/keys.ts'
-import { encodePointer, targetOf } from '../../src/shard/rows/large-rows.ts'
+import { encodeHeadPointer, targetOf } from '../../src/shard/rows/large-rows.ts'
 import { decodePrepareRecord, encodePrepareRecord } from '../../src/shard/rows/rows.ts'
 import { decodeChunk, encodeChunk } from '../../src/shard/snapshot.ts'
 import { DroppedKeyspaces } from '../../src/shard/state/dropped-keyspaces.ts'
@@ -158,7 +158,7 @@ describe('encoding and decoding a record', () => {
     plain({ key: aHeadKey, at: aTime, bytes: anyUint32 }),
     (pointer) => ({
       ...pointer,
-      bytes: targetOf(pointer.key, encodePointer(pointer))?.bytes,
+      bytes: targetOf(pointer.key, encodeHeadPointer(pointer))?.bytes,
     }),
   )
 
@@ -173,6 +173,8 @@ describe('encoding and decoding a record', () => {
       plain({ replica: fc.constant(1 as never), node: anyId, role: fc.constant('voter') }),
     ),
   })
+  const rule = all(anyUint53, 'bytes', 'since')
+  const bareRule = plain({ ...rule, hasOutlines: fc.constant(false) })
   const metaRows = anyId.chain((keyspace) =>
     plain({
       ...all(anyId, 'segment', 'replaces'),
@@ -188,8 +190,13 @@ describe('encoding and decoding a record', () => {
       usage: aUsage.map((usage) => new Map([[keyspace, usage]])),
       dropped: fc.constant(new DroppedKeyspaces()),
       inherits: few(anyId),
-      large: maybe(plain(all(anyUint53, 'bytes', 'since'))),
-      listedSince: maybe(anyUint53),
+      large: maybe(
+        fc.oneof(
+          bareRule,
+          plain({ ...rule, hasOutlines: fc.constant(true), earlier: maybe(bareRule) }),
+        ),
+      ),
+      listedSince: anyUint53,
       nameFences: fc.tuple(plain({ keyspace: anyId, mapVersion: anyUint53 })),
     }),
   )

@@ -1,10 +1,14 @@
-/** No result depends on where a replica pauses, or on which values it keeps in memory. */
+/** No result depends on where a replica pauses, which values it keeps, or how it stores them. */
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp, type Key } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import { tokenOf } from '../../src/model/token.ts'
 import { decodeBatch } from '../../src/shard/entries/command-codec.ts'
-import type { Command, WriteOperation } from '../../src/shard/messages/command.ts'
+import {
+  EVALUATION_VERSION,
+  type Command,
+  type WriteOperation,
+} from '../../src/shard/messages/command.ts'
 import { encodeCommandReply } from '../../src/shard/messages/reply-codec.ts'
 import { IndexTable, NO_EXPIRY } from '../../src/shard/rows/index-rows.ts'
 import type { IndexWriter } from '../../src/shard/rows/index-writer.ts'
@@ -174,14 +178,36 @@ class Workload {
   }
 }
 
+/** What each kind of reader sees of the state at a timestamp, and of the changes since. */
+async function readsOf(replica: JoinedReplica, at: number): Promise<string> {
+  const changes = await replica.changes(at, 1 << 20)
+  const rows = [...(await replica.scan(at)), ...(await replica.scan(at, { keysOnly: true }))]
+  for (const name of NAMES) rows.push(await replica.rowAt(keyOfText(name), at, ONE_PARTITION))
+  return JSON.stringify([
+    changes.map(({ key, version }) => [key, version.timestamp, shard.plain(version.value)]),
+    rows.map(({ key, timestamp, value, context }) => [
+      key,
+      timestamp,
+      shard.plain(value),
+      [...context],
+    ]),
+  ])
+}
+
 describe('apply in steps', () => {
-  for (const evaluationVersion of [8, 9]) {
-    it(`gives the results of apply at once, in evaluation version ${evaluationVersion}`, async () => {
+  // The entry from which the replica stores outlines.
+  for (const [evaluationVersion, outlinesFrom] of [
+    [8, Infinity],
+    [9, Infinity],
+    [8, 50],
+    [EVALUATION_VERSION, 10],
+  ] as const) {
+    it(`gives the results of apply at once, in evaluation version ${evaluationVersion}, with outlines from entry ${outlinesFrom}`, async () => {
       const seen = { paused: 0, blocked: 0, loadsInEntry: 0, outlines: 0 }
       for (let seed = 1; seed <= 4; seed++) {
         const random = new SeededRandom(seed)
-        const whole = new JoinedReplica(1 << 30, LARGE_BYTES)
-        const stepped = new JoinedReplica(seed % 2 === 0 ? 0 : 15_000, LARGE_BYTES)
+        const whole = new JoinedReplica(1 << 30, shard.bare(LARGE_BYTES))
+        const stepped = new JoinedReplica(seed % 2 === 0 ? 0 : 15_000, shard.bare(LARGE_BYTES))
         const indexes = [whole, stepped].map((replica) => (replica.index = fieldIndex()))
         stepped.limits = randomLimits(random.fork())
         stepped.onStep = async ({ kind }) => {
@@ -193,11 +219,23 @@ describe('apply in steps', () => {
         }
         const workload = new Workload(random.fork(), whole, evaluationVersion)
         for (let i = 0; i < 150; i++) {
+          if (i >= outlinesFrom) stepped.machine.storeLargeAs(shard.outlined(seed > 2 ? 400 : 4000))
+          const before = workload.log.now - 1
           const entry = await workload.entry()
           const replies = async (replica: JoinedReplica) =>
             (await replica.apply(decodeBatch(entry))).map(encodeCommandReply)
           assert.deepEqual(await replies(stepped), await replies(whole), `seed ${seed}, entry ${i}`)
           if (!stepped.machine.isScannable) seen.outlines++
+          else if (
+            whole.machine.locks.isEmpty &&
+            before >= whole.machine.gcPoint(KEYSPACE) &&
+            random.float() < 0.3
+          )
+            assert.deepEqual(
+              await readsOf(stepped, before),
+              await readsOf(whole, before),
+              `seed ${seed}, reads at ${i}`,
+            )
           const next = random.float()
           if (next < 0.3) await stepped.flush()
           else if (next < 0.6) await stepped.beginWrite()

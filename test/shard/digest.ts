@@ -47,7 +47,7 @@ export function stateDigest(machine: ShardMachine): string {
     garbageLists: 0,
     inherits: [],
     large: undefined,
-    listedSince: undefined,
+    listedSince: timestamp(0),
     gcPoints: new Map([...state.gcPoints].sort(([a], [b]) => a - b)),
   }
   writer.bytes(encodeMeta(meta))

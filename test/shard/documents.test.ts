@@ -15,6 +15,7 @@ import { dataIn, doc } from '../versions/json/support.ts'
 import { list } from '../versions/support.ts'
 import { JoinedReplica } from './joined-replica.ts'
 import {
+  outlined,
   increment,
   KEYSPACE,
   kindOf,
@@ -137,7 +138,7 @@ describe('documents in a shard', () => {
   })
 
   it('of 100 KiB take at most 2 KiB of history per patch, and keep every version', async () => {
-    const replica = new JoinedReplica(8 << 20, 65_536)
+    const replica = new JoinedReplica(8 << 20, outlined(2048))
     const run = async (operation: WriteOperation) => {
       await replica.apply(decodeBatch(shard.entry(single(operation))))
       return replica.machine.lastTimestamp

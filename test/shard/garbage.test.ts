@@ -177,7 +177,8 @@ describe('garbage', () => {
     garbage.fill(sweep, values)
     garbage.finish(sweep)
     shard.replica.flush()
-    assert.deepEqual(rows(shard), { heads: 1, history: 0, lists: 0 })
+    // The head and the list are those of the other key.
+    assert.deepEqual(rows(shard), { heads: 1, history: 0, lists: 1 })
   })
 
   it('sweeps the lists again that a sweep had taken when a split ended it', () => {

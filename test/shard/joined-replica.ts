@@ -6,6 +6,7 @@ import { loadInSlices } from '../../src/server/store/replica/read/engine-rows.ts
 import { joinedEngine } from '../../src/server/store/engine/joined-engine.ts'
 import { readChangePage } from '../../src/server/store/replica/read/changes-page.ts'
 import { ExportSearches } from '../../src/server/store/replica/read/export-searches.ts'
+import { rowsOf } from '../../src/server/store/replica/read/scan-page.ts'
 import { NO_LIMITS, type ApplyWait } from '../../src/shard/evaluation/apply-limits.ts'
 import type { IndexWriter } from '../../src/shard/rows/index-writer.ts'
 import { ShardMachine, type AppliedEntry } from '../../src/shard/machine.ts'
@@ -20,14 +21,16 @@ import {
 } from '../../src/shard/range-digest.ts'
 import type { Change, ChangesPosition } from '../../src/shard/reads/changes.ts'
 import type { RowFetch } from '../../src/shard/reads/row-fetch.ts'
+import type { ScanRead } from '../../src/shard/reads/scan.ts'
 import { metaKey, tableBounds, type TABLE } from '../../src/shard/rows/keys.ts'
+import { lacksOutline, type LargeFormat } from '../../src/shard/rows/large-rows.ts'
 import { HeadCacheBudget } from '../../src/shard/state/head-cache-budget.ts'
 import { decodeMeta, versionRanges, type MetaRow } from '../../src/shard/state/meta-row.ts'
 import { scanPages, type Engine, type Row } from '../../src/storage/engine.ts'
 import { MemoryStore } from '../storage/memory/memory-engine.ts'
 import { WriteBatch } from '../../src/storage/write-batch.ts'
 import { stateDigest, VersionsDigest } from './digest.ts'
-import { CONF_STATE, descriptorOf, KEYSPACE, RULES, SHARD } from './replica.ts'
+import { CONF_STATE, descriptorOf, KEYSPACE, RULES, scanOf, SHARD } from './replica.ts'
 
 const SEGMENT = segment(3)
 const NO_KEY = '' as Key
@@ -44,14 +47,12 @@ export class JoinedReplica {
   private sequence = 0
   private writing: WriteBatch | undefined
 
-  /** @param largeBytes the size from which a value gets a row of its own */
-  constructor(cacheBytes: number, largeBytes: number) {
+  constructor(cacheBytes: number, large: LargeFormat) {
     this.cacheBytes = cacheBytes
     const position = { appliedIndex: 0, appliedTerm: 0 }
     const shard = { segment: SEGMENT, descriptor: descriptorOf(), confState: CONF_STATE }
     this.machine = ShardMachine.empty({ ...shard, ...position }, new HeadCacheBudget(cacheBytes))
-    this.machine.storeLargeFrom(largeBytes)
-    this.machine.garbage.listAllChanges()
+    this.machine.storeLargeAs(large)
   }
 
   async apply(batch: Batch): Promise<readonly CommandReply[]> {
@@ -121,7 +122,8 @@ export class JoinedReplica {
     if (lists.every((list) => garbage.take(sweep, list)) && lists.length < limit) {
       garbage.takenAll(sweep)
     }
-    garbage.fill(sweep, await this.engine.multiGet(garbage.requestHeads(sweep)))
+    const heads = await this.engine.multiGet(garbage.requestHeads(sweep), undefined, lacksOutline)
+    garbage.fill(sweep, heads, this.index)
     garbage.finish(sweep)
     await this.flush()
   }
@@ -136,6 +138,17 @@ export class JoinedReplica {
     }
     assert(result.kind === 'rows', `read of ${key} at ${at}: ${result.kind}`)
     return result.rows[0]!
+  }
+
+  /** One page of a scan of all keys. */
+  async scan(at: number, parts: Partial<ScanRead> = {}): Promise<readonly ReadRow[]> {
+    const planned = this.machine.planScan(scanOf({ keyspace: KEYSPACE, ...parts }), timestamp(at))
+    assert(planned.kind === 'plan', `scan: ${planned.kind}`)
+    const [reads, snapshot] = [planned.plan.page(), this.engine.snapshot()]
+    let step = reads.next()
+    while (step.done !== true) step = reads.next(await rowsOf(snapshot, step.value))
+    await snapshot.close()
+    return step.value.rows
   }
 
   async changes(since: number, maxBytes: number): Promise<Change[]> {

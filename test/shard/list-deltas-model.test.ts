@@ -16,6 +16,8 @@ import { ByteWriter } from '../../src/base/bytes.ts'
 import { JoinedReplica } from './joined-replica.ts'
 import { assertPointersMatch } from './pointers.ts'
 import {
+  bare,
+  outlined,
   commit,
   KEYSPACE,
   LIMITS,
@@ -38,8 +40,12 @@ const LARGE_BYTES = 7_000
 class Run {
   /** Builds the entries, and tells what a client would read. */
   readonly shard = new TestShard()
-  readonly full = new JoinedReplica(1 << 20, LARGE_BYTES)
-  readonly replicas = [new JoinedReplica(1 << 20, LARGE_BYTES), new JoinedReplica(1, 1 << 20)]
+  readonly full = new JoinedReplica(1 << 20, outlined(LARGE_BYTES))
+  readonly replicas = [
+    new JoinedReplica(1 << 20, outlined(LARGE_BYTES)),
+    new JoinedReplica(1, bare(1 << 20)),
+    new JoinedReplica(1, outlined(2048)),
+  ]
   readonly seen = { deltas: 0, merges: 0, checks: 0 }
   private readonly random: SeededRandom
   private readonly contexts = new Map(NAMES.map((name) => [name, [] as Uint8Array[]]))

@@ -14,7 +14,17 @@ import { blindVersion } from '../../src/versions/evaluate.ts'
 import { writeRow } from '../../src/versions/row-block.ts'
 import type { ListValue, Scalar } from '../../src/versions/value.ts'
 import { JoinedReplica } from './joined-replica.ts'
-import { KEYSPACE, LIMITS, operationId, put, SHARD, T0, TestShard, write } from './replica.ts'
+import {
+  outlined,
+  KEYSPACE,
+  LIMITS,
+  operationId,
+  put,
+  SHARD,
+  T0,
+  TestShard,
+  write,
+} from './replica.ts'
 
 const KEY = keyOfText('list')
 const PLACE = { keyspace: KEYSPACE, key: KEY }
@@ -46,7 +56,7 @@ describe('list deltas', () => {
   beforeEach(() => {
     shard = new TestShard()
     shard.batchFields = { limits: { ...LIMITS, valueBytes: 1 << 20, transactionBytes: 8 << 20 } }
-    replica = new JoinedReplica(8 << 20, 65_536)
+    replica = new JoinedReplica(8 << 20, outlined(2048))
     sequence = 0
   })
   afterEach(() => sinon.restore())

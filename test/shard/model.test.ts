@@ -17,6 +17,8 @@ import { assertPointersMatch } from './pointers.ts'
 import { ReferenceModel, type ModelCommand, type ModelWrite } from './reference-model.ts'
 import { ResolvedDigests } from './resolved-digests.ts'
 import {
+  bare,
+  outlined,
   abort,
   commit,
   increment,
@@ -113,8 +115,9 @@ class History {
   }
 
   private disturb(events: number): void {
-    if ((events & 64) !== 0) this.tiny.machine.storeLargeFrom(1)
-    if ((events & 128) !== 0) this.crashing.machine.storeLargeFrom(4)
+    if ((events & 64) !== 0) this.tiny.machine.storeLargeAs(outlined(1))
+    if ((events & 128) !== 0)
+      this.crashing.machine.storeLargeAs((events & 64) === 0 ? bare(6) : outlined(4))
     if ((events & 1) !== 0) this.shard.replica.flush()
     if ((events & 2) !== 0) this.tiny.flush()
     if ((events & 4) !== 0) this.crashing.flush()

@@ -11,6 +11,7 @@ import {
   int,
   KEYSPACE,
   operationId,
+  outlined,
   prepare,
   prepareTimestampOf,
   put,
@@ -86,6 +87,15 @@ describe('a receipt in a shard', () => {
     shard.replica.flush()
     while (shard.replica.sweep() > 0) shard.replica.flush()
     assert.deepEqual([rows(), shard.value('k')], [[], '1'])
+  })
+
+  it('is read with its value if that is in a large row', () => {
+    shard.machine.storeLargeAs(outlined(4))
+    const once = edit()
+    assert.equal(run(once), 'APPLIED')
+    shard.restart()
+    assert.equal(shard.replica.engine.stored().filter(({ key }) => key.includes(WRITER)).length, 2)
+    assert.equal(run(once), 'ALREADY_STORED')
   })
 
   it('refuses with messages that are stored, and so never change', () => {

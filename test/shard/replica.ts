@@ -33,8 +33,13 @@ import {
 import type { Descriptor } from '../../src/shard/descriptor.ts'
 import type { ReleasedLocks } from '../../src/shard/evaluation/entry-context.ts'
 import { HeadCacheBudget } from '../../src/shard/state/head-cache-budget.ts'
-import { metaKey, type KeyBounds } from '../../src/shard/rows/keys.ts'
-import { joined, targetOf } from '../../src/shard/rows/large-rows.ts'
+import { metaKey } from '../../src/shard/rows/keys.ts'
+import {
+  joined,
+  lacksOutline,
+  targetOf,
+  type LargeFormat,
+} from '../../src/shard/rows/large-rows.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
 import type { ConfirmResult } from '../../src/shard/reads/confirm.ts'
 import type { PointsResult } from '../../src/shard/reads/reads.ts'
@@ -42,7 +47,7 @@ import type { CommandReply, ReadRow } from '../../src/shard/messages/request.ts'
 import type { FetchRange, RowFetch } from '../../src/shard/reads/row-fetch.ts'
 import type { EngineReads } from '../../src/shard/reads/page-rows.ts'
 import type { ScanPage, ScanRead } from '../../src/shard/reads/scan.ts'
-import { rowBytes, type Row, type ScanRange } from '../../src/storage/engine.ts'
+import { rowBytes, type NeedsValue, type Row, type ScanRange } from '../../src/storage/engine.ts'
 import { WriteBatch } from '../../src/storage/write-batch.ts'
 import {
   NO_PLAN,
@@ -103,16 +108,24 @@ export function descriptorOf(range = { start: 0, end: TOKEN_END }): Descriptor {
 
 export const CONF_STATE = { ...NO_MEMBERS, voters: [replicaId(1)] }
 
+/** Large values from this size on, with their outlines in the head rows. */
+export const outlined = (bytes: number): LargeFormat => ({ bytes, hasOutlines: true })
+/** Large values from this size on, with bare pointers in the head rows. */
+export const bare = (bytes: number): LargeFormat => ({ bytes, hasOutlines: false })
+
 /** Sorted rows, with the reads that a fetch needs. */
 export class SyncEngine {
   private rows = new Map<string, Buffer>()
   private sorted: string[] | undefined
 
-  get(key: Buffer): Buffer | undefined {
+  get(key: Buffer, needsValue?: NeedsValue): Buffer | undefined {
     const value = this.rows.get(key.toString('latin1'))
     const target = value && targetOf(key, value)
-    if (target === undefined) return value
-    return joined(value!, this.get(target.key) ?? assert.fail('a pointer without its row'))
+    if (target === undefined || needsValue?.(key, value!) === false) return value
+    return joined(
+      { key, value: value! },
+      this.get(target.key) ?? assert.fail('a pointer without its row'),
+    )
   }
 
   /** All rows as stored, with large-value pointers unresolved. */
@@ -120,13 +133,13 @@ export class SyncEngine {
     return [...this.rows].map(([key, value]) => ({ key: Buffer.from(key, 'latin1'), value }))
   }
 
-  read({ gte, lt }: KeyBounds, limit = Infinity): Row[] {
+  read({ gte, lt, needsValue }: ScanRange, limit = Infinity): Row[] {
     this.sorted ??= [...this.rows.keys()].sort()
     const [from, to] = [gte.toString('latin1'), lt.toString('latin1')]
     const keys = this.sorted.filter((key) => key >= from && key < to).slice(0, limit)
     return keys
       .map((key) => Buffer.from(key, 'latin1'))
-      .map((key) => ({ key, value: this.get(key)! }))
+      .map((key) => ({ key, value: this.get(key, needsValue)! }))
   }
 
   /** Serves the reads of `reads`, with the page limits of a real engine. */
@@ -137,7 +150,11 @@ export class SyncEngine {
       const ranges =
         'length' in request
           ? request
-          : request.keys.map((gte) => ({ gte, lt: Buffer.concat([gte, Buffer.alloc(1)]) }))
+          : request.keys.map((gte) => ({
+              gte,
+              lt: Buffer.concat([gte, Buffer.alloc(1)]),
+              needsValue: request.needsValue,
+            }))
       step = reads.next(ranges.map((range) => this.iterate(range)))
     }
     return step.value
@@ -249,7 +266,9 @@ export class TestReplica {
 
   fill(fetch: RowFetch): void {
     while (!fetch.filled) {
-      const values = fetch.keys.map((key) => this.engine.get(key))
+      const values = fetch.keys.map((key) =>
+        this.engine.get(key, (_, stored) => fetch.needsValue(key, stored)),
+      )
       fetch.fill(values, this.engine.readAll(fetch.ranges))
     }
   }
@@ -309,7 +328,8 @@ export class TestReplica {
       const rows = this.engine.read(sweep.bounds, lists)
       const end = rows.findIndex((row) => !garbage.take(sweep, row))
       if (end < 0 && rows.length < lists) garbage.takenAll(sweep)
-      for (const key of garbage.requestHeads(sweep)) garbage.fill(sweep, [this.engine.get(key)])
+      for (const key of garbage.requestHeads(sweep))
+        garbage.fill(sweep, [this.engine.get(key, lacksOutline)])
       garbage.finish(sweep)
       this.flush()
       if (lists !== Infinity) break

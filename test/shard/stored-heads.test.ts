@@ -10,6 +10,7 @@ import {
   KEYSPACE,
   LIMITS,
   operationId,
+  outlined,
   put,
   remove,
   SECOND,
@@ -59,6 +60,26 @@ class Pair {
 }
 
 describe('the stored heads of an entry', () => {
+  for (const isAlike of [true, false]) {
+    it(`include outlines, which a follower ${isAlike ? 'takes' : 'with the value in its head row ignores'}`, () => {
+      const pair = new Pair()
+      pair.leader.machine.storeLargeAs(outlined(1000))
+      if (isAlike) pair.follower.machine.storeLargeAs(outlined(1000))
+      pair.write(put('a', 'x'.repeat(3000)))
+      const at = pair.leader.machine.lastTimestamp
+      pair.follower.machine.storeLargeAs(outlined(1000))
+      pair.restart()
+      assert.deepEqual(pair.write(put('a', 'new')), ['a'])
+      const { outline } = pair.follower.machine.internals.heads.peek(KEYSPACE, keyOfText('a'))!
+      assert.equal(outline !== undefined, isAlike)
+      pair.restart()
+      assert.deepEqual(
+        pair.follower.at([keyOfText('a')], at),
+        pair.leader.replica.at([keyOfText('a')], at),
+      )
+    })
+  }
+
   it('are those from before the entry, and leave the follower with the same rows', () => {
     const pair = new Pair()
     pair.write(put('a', 'old'), put('n', int(1)), put('long', 'x'.repeat(3000)), remove('gone'))

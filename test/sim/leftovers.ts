@@ -193,7 +193,7 @@ export async function leftInEngine(
     if (machine === undefined || node.cluster.view.keyspace(keyspaceOf(keyspace)) === undefined)
       continue
     const large = targetOf(key, value)?.key
-    const whole = large ? joined(value, values.get(large.toString('latin1'))!) : value
+    const whole = large ? joined({ key, value }, values.get(large.toString('latin1'))!) : value
     const version = decodeHead(whole, machine.descriptor.incarnation)
     if (version.value === undefined) continue
     if (version.expiry !== NEVER && !checked.has(key.toString('latin1'))) continue

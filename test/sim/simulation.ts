@@ -134,10 +134,15 @@ const DRAINED_EVERY_MS = 4_700
 const REPLICA_CHECK_EVERY_MS = 2_000
 const RETENTION_MS_MIN = 1_000
 const DIGEST_EVERY = 32
-/** A large-value threshold low enough for the workloads' small values. */
-const MOSTLY_LARGE = withLargeFrom(4)
+/** The large-value thresholds of a run in bytes: for bare pointers, and then with outlines. */
+type Thresholds = readonly [bare: number | undefined, outlined: number]
+/** Low enough for the workloads' small values. */
+const MOSTLY_LARGE: readonly Thresholds[] = [
+  [undefined, 4],
+  [4, 4],
+]
 /** Apply may omit values above 4 bytes, although most are stored in their head rows. */
-const MOSTLY_OMITTED = withLargeFrom(128)
+const MOSTLY_OMITTED: Thresholds = [128, 16]
 const CLOCK_FAULTS: readonly FaultKind[] = ['clock-jump', 'clock-drift', 'blackout', 'suspend']
 /** The faults beside a slow log. They lose no prepare, unless a leader changes. */
 const SLOW_LOG_FAULTS: readonly FaultKind[] = ['duplicate', 'transfer']
@@ -193,6 +198,7 @@ class Simulation implements World {
   private readonly remedies: RemedyCounter
   private readonly startedRealMs = performance.now()
   private readonly processorAtStart = process.cpuUsage()
+  private readonly thresholds: Thresholds | undefined
   private failure: Error | undefined
   private injector: Injector | undefined
   private invariants: Invariants | undefined
@@ -203,8 +209,10 @@ class Simulation implements World {
     this.setup = setUp(random.fork(), options)
     const { nodes, hosts, settings, cpuCapacity } = this.setup
     const { seed, randomSteps = true } = options
-    const usual = randomSteps && seed % 3 === 1 ? MOSTLY_OMITTED : RELEASE
-    const release = this.setup.largeValues ? MOSTLY_LARGE : usual
+    const usual = randomSteps && seed % 3 === 1 ? MOSTLY_OMITTED : undefined
+    this.thresholds = this.setup.largeValues ? MOSTLY_LARGE[seed % 2] : usual
+    const [bare, outlined] = this.thresholds ?? []
+    const release = outlined ? withLargeFrom(bare ?? outlined, bare === undefined) : RELEASE
     const labels = hosts === 0 ? undefined : (node: number) => hostLabels(node, hosts)
     this.cluster = new RigCluster({ nodes, seed, settings, release, labels, cpuCapacity })
     const { time, network } = this.cluster
@@ -299,6 +307,20 @@ class Simulation implements World {
     }
   }
 
+  /** The nodes go over from bare pointers to outlines one by one, as they do in an upgrade. */
+  private beginOutlines(): void {
+    const { cluster, setup } = this
+    const [bare, bytes] = this.thresholds ?? []
+    if (bare === undefined || bytes === undefined) return
+    for (const host of cluster.all) {
+      cluster.time.after((setup.durationMs * (host.id + 1)) / (cluster.all.length + 3), () => {
+        host.release = withLargeFrom(bytes)
+        for (const { machine } of host.isUp ? host.node.store.replicas() : [])
+          if (!machine.isMidEntry) machine.storeLargeAs({ bytes, hasOutlines: true })
+      })
+    }
+  }
+
   private async live(): Promise<void> {
     const { cluster, setup } = this
     for (const { id } of cluster.all) await cluster.start(id)
@@ -318,6 +340,7 @@ class Simulation implements World {
         injector.inject(fault)
       })
     }
+    this.beginOutlines()
     let running = this.workloads.length
     for (const workload of this.workloads) {
       workload.run().then(

@@ -2,13 +2,14 @@
  * Determines which rows an entry will read before any of it is evaluated, so that apply never has
  * to roll back. The result may include too much (a merge base that turns out not to matter) but
  * never too little, which evaluation asserts. If a fetch has no room for it all, the operations
- * load the rest as they need it (entry-rows.ts).
+ * load the rest as they need it (entry-rows.ts). They also load the value of an outline if that
+ * turns out to be needed, so the choice of values here affects only speed.
  *
  * Earlier commands of the same entry never make additional rows necessary. A context refers either
  * to the version that was newest before the entry, which is cached and stays in the cache when the
  * entry supersedes it, or to an older version, which is requested here.
  */
-import type { Key, KeyRef, KeyspaceId, OperationId } from '../../base/ids.ts'
+import type { KeyRef, KeyspaceId, OperationId } from '../../base/ids.ts'
 import { keyBytesIn } from '../../model/receipts.ts'
 import { tokenOf } from '../../model/token.ts'
 import type { LockRange } from '../../txn/locks.ts'
@@ -17,11 +18,11 @@ import { pagesSince } from '../../versions/pruned-dots.ts'
 import type { CommandVisitor } from '../commands/definition.ts'
 import { definitionOf } from '../commands/index.ts'
 import { rangeContains } from '../descriptor.ts'
-import { isConditional } from '../evaluation/operation-costs.ts'
-import type { Batch, KeyspaceRules, TransactOperation } from '../messages/command.ts'
+import { followsHead, hasOnlyContext, isConditional } from '../evaluation/operation-costs.ts'
+import { mayMakeDelta } from '../evaluation/write-heads.ts'
+import type { Batch, Compare, KeyspaceRules, TransactOperation } from '../messages/command.ts'
 import { dirtyInRange, prunedPageAt, rulesIn, versionInCache } from '../reads/cached-rows.ts'
-import { RowFetch, type FetchOptions } from '../reads/row-fetch.ts'
-import { isOutline } from '../rows/outlines.ts'
+import { RowFetch, type FetchOptions, type HeadNeed } from '../reads/row-fetch.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import type { StoredHeads } from './stored-heads.ts'
@@ -90,7 +91,8 @@ export function needsOmittedValue(state: ShardState, batch: Batch): boolean {
   let needs = false
   visitKeys(state, batch, ({ keyspace, key }, operation) => {
     if (operation === undefined || !isConditional(operation)) return
-    needs ||= isOutline(state.heads.peek(keyspace, key)?.history?.[0]?.packed)
+    const entry = state.heads.peek(keyspace, key)
+    needs ||= entry?.dirty === true && entry.outline !== undefined
   })
   return needs
 }
@@ -179,8 +181,9 @@ class RowSearch implements CommandVisitor {
     // A keyspace as a whole needs no rows.
   }
 
-  read({ keyspace, key }: KeyRef): void {
-    if (this.rowKind === 'heads') this.head(keyspace, key)
+  read(place: KeyRef | Compare): void {
+    if (this.rowKind !== 'heads' || !this.mayLack(place)) return
+    this.head(place, 'kind' in place && place.kind === 'value' ? 'value' : 'outline')
   }
 
   inspect(place: KeyRef): void {
@@ -189,7 +192,8 @@ class RowSearch implements CommandVisitor {
 
   operation(operation: TransactOperation): void {
     if (this.rowKind === 'heads') {
-      this.head(operation.keyspace, operation.key, operation)
+      if (this.mayLack(operation))
+        this.head(operation, this.needOf(operation), isConditional(operation))
       if (isCompared(operation)) this.needsOnlyHeads = false
     } else if (isCompared(operation)) {
       if (this.rowKind === 'pages') this.pages(operation)
@@ -215,11 +219,11 @@ class RowSearch implements CommandVisitor {
    */
   prepared(id: OperationId): void {
     if (this.rowKind !== 'heads') return
-    const { prepared, heads } = this.state
-    for (const { keyspace, key, token } of prepared.find(id)?.intents ?? []) {
-      if (heads.get(keyspace, key) !== undefined) continue
-      if (this.fetched?.heldHead({ keyspace, key }) === undefined)
-        this.wanted().wantHead(keyspace, key, token)
+    for (const intent of this.state.prepared.find(id)?.intents ?? []) {
+      if (!this.mayLack(intent)) continue
+      const need = mayMakeDelta(intent.version.value) ? 'value' : 'outline'
+      if (this.lacks(intent, need))
+        this.wanted().wantHead(intent.keyspace, intent.key, intent.token, need)
     }
   }
 
@@ -234,16 +238,37 @@ class RowSearch implements CommandVisitor {
     if (this.fetched?.conflicts?.found === undefined) this.isMissing = true
   }
 
-  private head(keyspace: KeyspaceId, key: Key, operation?: TransactOperation): void {
-    if (this.state.heads.get(keyspace, key) !== undefined) return
-    if (this.received?.has(keyspace, key) === true) return
-    if (this.fetched?.heldHead({ keyspace, key }) !== undefined) return
+  /** False if the cache has all that any operation needs of the head. */
+  private mayLack({ keyspace, key }: KeyRef): boolean {
+    const entry = this.state.heads.get(keyspace, key)
+    return entry === undefined || this.state.lacksValue(entry)
+  }
+
+  private lacks(place: KeyRef, need: HeadNeed): boolean {
+    if (need === 'outline' && this.state.heads.has(place.keyspace, place.key)) return false
+    return this.fetched?.heldHead(place) === undefined
+  }
+
+  /** A write with a context is expected to have no conflict, until the outline shows one. */
+  private needOf(operation: TransactOperation): HeadNeed {
+    if (operation.op !== 'put' && operation.op !== 'delete') return 'value'
+    const makesDelta = operation.op === 'put' && mayMakeDelta(operation.value)
+    if (!isConditional(operation)) return makesDelta ? 'value' : 'outline'
+    const { heads, incarnation } = this.state
+    const head = heads.peek(operation.keyspace, operation.key)?.version
+    const follows = head ? followsHead(operation, head, incarnation) : hasOnlyContext(operation)
+    return follows && !makesDelta ? 'outline' : 'value'
+  }
+
+  private head(place: KeyRef, need: HeadNeed, mayConflict = false): void {
+    const { keyspace, key } = place
+    if (!this.lacks(place, need) || this.received?.has(keyspace, key) === true) return
     const rules = this.rules(keyspace)
     const keyBytes = keyBytesIn(keyspace, this.batch.limits.keyBytes)
     if (rules === undefined || key.length < 1 || key.length > keyBytes) return
     const token = tokenOf(keyspace, key, rules.partition)
     if (rangeContains(this.state.descriptor.range, token)) {
-      this.wanted().wantHead(keyspace, key, token, operation && isConditional(operation))
+      this.wanted().wantHead(keyspace, key, token, need, mayConflict)
     }
   }
 

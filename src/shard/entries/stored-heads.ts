@@ -7,17 +7,19 @@
  * to it, so both replicas are in the same state then, whatever has happened to the sender since.
  *
  * That state leaves one thing open: each replica deletes the row of a collected head on its own
- * schedule. So neither a collected head nor the absence of a head is ever sent.
+ * schedule. So neither a collected head nor the absence of a head is ever sent. Replicas also
+ * differ in which values they store in large rows, so a follower ignores the outline of any other.
  */
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import { token, type Key, type KeyRef, type KeyspaceId, type OperationId } from '../../base/ids.ts'
-import { packEncoded, type PackedVersion } from '../../versions/packed-version.ts'
-import { valueBytes } from '../../versions/value-codec.ts'
+import { packEncoded, timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
 import type { CommandVisitor } from '../commands/definition.ts'
 import { definitionOf } from '../commands/index.ts'
 import type { Batch } from '../messages/command.ts'
 import { readKey, readKeyspace } from '../rows/field-codecs.ts'
-import { decodeHead, encodeHead } from '../rows/rows.ts'
+import { pointerBy } from '../rows/large-rows.ts'
+import { decodeHeadOrOutline, encodeOutlineRow, isOutline, storedBytes } from '../rows/outlines.ts'
+import { encodeHead } from '../rows/rows.ts'
 import type { HeadEntry, StoredHead } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
 
@@ -54,6 +56,8 @@ export class HeadsToSend implements CommandVisitor {
       entry.wasSent = true
       writer.varint(entry.keyspace).u32be(entry.token).latin1(entry.key)
       if (typeof packed === 'string') writer.latin1(packed)
+      else if (isOutline(packed))
+        writer.bytes(encodeOutlineRow(packed, storedBytes(packed), incarnation))
       else writer.bytes(encodeHead(packed, incarnation))
     }
     return writer.finish()
@@ -64,7 +68,9 @@ export class HeadsToSend implements CommandVisitor {
     // Followers have cached a head that apply has written, or that an earlier entry has used.
     if (entry === undefined || entry.changed > 0 || entry.wasSent) return
     const { packed } = entry
-    if (packed === undefined || entry.valueBytes > VALUE_BYTES_MAX) return
+    if (packed === undefined) return
+    if (isOutline(packed) ? !this.state.large!.hasOutlines : entry.valueBytes > VALUE_BYTES_MAX)
+      return
     if (!entry.isSimple && this.state.isCollected(keyspace, entry.version!)) return
     this.taken.push({ entry, packed })
   }
@@ -106,6 +112,13 @@ export class StoredHeads {
   }
 }
 
+/** Caches a leader's head, immediately before its entry is applied. */
+export function adoptHead({ heads, large }: ShardState, head: StoredHead): void {
+  const { packed, valueBytes } = head
+  if (isOutline(packed) && !pointerBy(large, { valueBytes, timestamp: timestampOf(packed) })) return
+  heads.adopt(head)
+}
+
 /** @throws MalformedBytes */
 export function decodeStoredHeads(bytes: Uint8Array, incarnation: string): StoredHeads {
   const reader = new ByteReader(bytes)
@@ -115,14 +128,13 @@ export function decodeStoredHeads(bytes: Uint8Array, incarnation: string): Store
     const keyToken = token(reader.u32be())
     const key = readKey(reader)
     const row = reader.bytes()
-    const version = decodeHead(row, incarnation)
-    const size = version.value === undefined ? 0 : valueBytes(version.value)
+    const version = decodeHeadOrOutline(row, incarnation)
     heads.push({
       keyspace,
       key,
       token: keyToken,
-      packed: packEncoded(version, row),
-      valueBytes: size,
+      packed: isOutline(version) ? version : packEncoded(version, row),
+      valueBytes: storedBytes(version),
     })
   }
   return new StoredHeads(heads)

@@ -144,6 +144,7 @@ export class EntryContext {
     // A key from before the limit was lowered may be cached on some replicas only.
     const entry = key.length <= keyBytes ? state.heads.get(keyspace, key) : undefined
     const { range } = state.descriptor
+    if (entry?.outline !== undefined) this.rows.expectMissing()
     if (entry !== undefined) return rangeContains(range, entry.token) ? entry : 'elsewhere'
     const problem = keyProblem(key, keyBytes)
     if (problem !== undefined) return problem

@@ -3,19 +3,18 @@
  * there was no room for that, or the entry has paused, each operation loads what it lacks, and
  * earlier values are dropped to make room.
  *
- * The value of an outline is in the engine's head row until the entry ends, even if the entry has
- * superseded it: only a clean head becomes an outline, and the shard is not staged meanwhile.
+ * The value of an outline is in its large row, or else in the engine's head row until the entry
+ * ends, even if the entry has superseded it: only a clean head becomes an outline, and the shard is
+ * not staged meanwhile.
  */
-import { assert } from '../../base/assert.ts'
-import { keyText, type Key } from '../../base/ids.ts'
+import { type Key } from '../../base/ids.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import type { Version } from '../../versions/version.ts'
 import type { TransactOperation } from '../messages/command.ts'
 import { dirtyInRange } from '../reads/cached-rows.ts'
 import { EXCERPTS_MAX, RowFetch } from '../reads/row-fetch.ts'
-import { hasExcerpt, isOmissible, isOutline, omittedAbove } from '../rows/outlines.ts'
-import { decodeHead } from '../rows/rows.ts'
+import { hasExcerpt, isOmissible, isOutline, omittedAbove, storedBytes } from '../rows/outlines.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import type { Steps } from './apply-limits.ts'
@@ -26,8 +25,11 @@ type MissingHistory = (
   fetched: RowFetch | undefined,
 ) => RowFetch | undefined
 
-/** Which values a conditional write needs whole. The others can only appear in an explanation. */
-export type NeededValues = 'none' | 'base' | 'all'
+/**
+ * Which values a conditional write needs whole. The others can only appear in an explanation, and
+ * with `outlines` there will be none.
+ */
+export type NeededValues = 'outlines' | 'none' | 'base' | 'all'
 
 export class EntryRows {
   /** The rows that were fetched before the entry began. */
@@ -78,16 +80,14 @@ export class EntryRows {
 
   /** Loads the value of the key's head, if that is an outline. */
   *loadHead(entry: HeadEntry): Steps<void> {
-    // No result depends on the value of a collected head, and its row may be gone.
-    if (isOutline(entry.packed) && !this.state.isCollected(entry.keyspace, entry.version!))
-      yield* this.loadValue(entry, entry.version!)
+    if (this.state.lacksValue(entry)) yield* this.loadValue(entry, entry.version!)
   }
 
   /** Loads every version with which a put or delete may be compared. */
   *loadVersions(entry: HeadEntry, operation: TransactOperation, needed: NeededValues): Steps<void> {
-    const superseded = entry.history?.[0]?.packed
-    if (isOutline(superseded)) yield* this.loadValue(entry, superseded as Version)
-    else if (isOutline(entry.packed) && (needed === 'all' || !hasExcerpt(entry.version!)))
+    const outline = needed === 'outlines' ? undefined : entry.outline
+    if (outline !== undefined && entry.dirty) yield* this.loadValue(entry, outline)
+    else if (outline !== undefined && (needed === 'all' || !hasExcerpt(outline)))
       yield* this.loadHead(entry)
     this.history = (needed === 'none' ? this.excerpts?.get(entry) : undefined) ?? this.fetched
     for (;;) {
@@ -144,18 +144,11 @@ export class EntryRows {
       this.loadedBytes = 0
     }
     const fetch = new RowFetch(this.state, { purpose: 'entry' })
-    const rows: (Buffer | undefined)[] = []
-    fetch.wantRow(entry, (row) => rows.push(row))
+    fetch.wantValue(entry, outline)
     yield* read(fetch)
-    const [row] = rows
-    const version = row && decodeHead(row, this.state.incarnation)
-    assert(
-      version?.timestamp === outline.timestamp,
-      () => `the engine lacks version ${outline.timestamp} of ${keyText(entry.key)}`,
-    )
     this.loaded ??= new Map()
-    this.loaded.set(entry, version)
-    this.loadedBytes += row!.length
+    this.loaded.set(entry, fetch.foundValue(entry, outline) as Version)
+    this.loadedBytes += storedBytes(outline)
   }
 }
 

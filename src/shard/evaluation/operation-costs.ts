@@ -1,8 +1,9 @@
 /** What an operation needs of its key's stored value: whether it reads it, and at what work. */
 import { decodeContext } from '../../versions/context.ts'
+import { clocksEqual } from '../../versions/vector-clock.ts'
 import type { Version } from '../../versions/version.ts'
 import { ITEM_WORK, type Steps } from './apply-limits.ts'
-import type { TransactOperation, WriteOperation } from '../messages/command.ts'
+import type { OperationOf, TransactOperation, WriteOperation } from '../messages/command.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { EntryContext } from './entry-context.ts'
 import type { NeededValues } from './entry-rows.ts'
@@ -16,6 +17,27 @@ export function isConditional(operation: TransactOperation): boolean {
   const { context, ownDots, offline } = operation
   if (context.length > 0 || ownDots.length > 0 || offline !== undefined) return true
   return operation.op === 'put' && operation.ifAbsent
+}
+
+/** Whether a put or delete has no condition but its context. */
+export function hasOnlyContext(
+  operation: TransactOperation,
+): operation is OperationOf<'put' | 'delete'> {
+  if (operation.op !== 'put' && operation.op !== 'delete') return false
+  if (operation.ownDots.length > 0 || operation.offline !== undefined) return false
+  return operation.context.length > 0 && !(operation.op === 'put' && operation.ifAbsent)
+}
+
+/** Whether the writer has read exactly this live head, so that it has no conflict. */
+export function followsHead(
+  operation: TransactOperation,
+  head: Version | undefined,
+  incarnation: string,
+): boolean {
+  if (head?.value === undefined || !hasOnlyContext(operation)) return false
+  const seen = decodeContext(operation.keyspace, operation.key, operation.context)
+  if (seen?.incarnation !== incarnation || seen.isAbsent || seen.isUnseen) return false
+  return seen.timestamp === head.timestamp && clocksEqual(seen.clock, head.clock)
 }
 
 /** Whether the new version of a list shares all but one end with the previous one. */
@@ -53,6 +75,9 @@ function neededValues(
   entry: HeadEntry,
   tentative: Version | undefined,
 ): NeededValues {
+  const { incarnation } = context.state
+  if (tentative === undefined && followsHead(write, context.head(entry), incarnation))
+    return 'outlines'
   if (context.keepsWholeConflicts || (write.op !== 'put' && write.op !== 'delete')) return 'all'
   if ((write.policy ?? context.rules(write.keyspace)?.policy) === 'abort') return 'none'
   if (write.op === 'put' && write.ifAbsent) return 'base'

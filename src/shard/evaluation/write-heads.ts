@@ -1,10 +1,12 @@
 /** Makes versions the heads of their keys, and decides which previous heads become deltas. */
 import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
+import type { Value } from '../../versions/value.ts'
 import type { Version } from '../../versions/version.ts'
 import { ITEM_WORK, PAUSED, type Steps } from './apply-limits.ts'
 import { planDelta } from '../rows/delta-rows.ts'
 import { mayWriteAhead } from '../rows/around-batch.ts'
+import { isOutline } from '../rows/outlines.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { EntryContext } from './entry-context.ts'
 
@@ -23,7 +25,7 @@ export function* writeHeads(context: EntryContext, writes: Iterable<HeadWrite>):
   let bytes = 0
   for (const { entry, version } of writes) {
     if (context.work >= context.stepWork) yield PAUSED
-    if (context.rows.mayLack) yield* loadForDelta(context, entry, version)
+    if (isOutline(entry.packed)) yield* loadForDelta(context, entry, version)
     writeHead(context, entry, version)
     bytes += entry.valueBytes
     if (bytes > IN_BATCH_BYTES_MAX) mayWriteAhead(entry.packed!)
@@ -39,7 +41,7 @@ export function* loadForDelta(
   if (mayBeDelta(context, entry, version)) yield* context.rows.loadHead(entry)
 }
 
-/** If the entry may lack rows, call `loadForDelta` first. */
+/** If the head may be an outline, call `loadForDelta` first. */
 export function writeHead(context: EntryContext, entry: HeadEntry, version: Version): void {
   const { state, rows } = context
   context.work += ITEM_WORK
@@ -52,8 +54,17 @@ export function writeHead(context: EntryContext, entry: HeadEntry, version: Vers
   // The bytes that two versions of a list share are not compared.
   const compared = delta?.unsharedBytes ?? (previous ? entry.valueBytes : 0)
   context.work += Math.floor(compared / BYTES_PER_DELTA_WORK)
+  // The large row of a delta is deleted, so readers could not take the value from there.
+  if (delta !== undefined && isOutline(entry.packed))
+    state.heads.restoreValue(entry, previous as Version)
   rows.superseding(entry)
   state.writeHead(entry, version, delta)
+}
+
+/** Whether a new value may turn its predecessor into a delta, as far as is known without that. */
+export function mayMakeDelta(value: Value | undefined): boolean {
+  if (value?.type !== 'list' && value?.type !== 'json') return false
+  return 2 * valueBytes(value) > SHORT_LIST_BYTES
 }
 
 /** Needs only the outline of the head. */

@@ -31,7 +31,7 @@ export interface ListsPage {
  * shard lacks those from before its split until it has copied them.
  */
 export function isListedSince({ listedSince, inherits }: ShardState, since: Timestamp): boolean {
-  return listedSince !== undefined && listedSince <= since && inherits.length === 0
+  return listedSince <= since && inherits.length === 0
 }
 
 export class ListsPlan {

@@ -40,6 +40,7 @@ import {
   historyAtOrBelow,
   historyKey,
   keyspaceBounds,
+  largeKey,
   partitionBounds,
   type KeyBounds,
 } from '../rows/keys.ts'
@@ -47,6 +48,7 @@ import { isListedSince, ListsPlan, type ChangedKey } from './change-lists.ts'
 import type { ListedKey } from './listed-keys.ts'
 import type { ReadTooOld } from './reads.ts'
 import { decodeHistoryRow } from '../rows/history-rows.ts'
+import { decodeValueRow, isOutline } from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
 
@@ -230,6 +232,12 @@ export class ChangesPlan {
     ]
   }
 
+  /** The large row to read for a changed key, if it has a frozen outline that counts. */
+  largeKeyOf({ token, key, history: [oldest] }: ChangedKey): Buffer | undefined {
+    if (!isOutline(oldest) || timestampOf(oldest!) <= this.sinceOf(token, key)) return undefined
+    return largeKey(this.segment, this.filter.keyspace, { token, key }, timestampOf(oldest!))
+  }
+
   /**
    * Given the history rows read, returns the key's versions above the start timestamp, oldest
    * first.
@@ -238,6 +246,7 @@ export class ChangesPlan {
     { token, key, head, history }: ChangedKey,
     around: readonly Pick<Row, 'value'>[],
     above: readonly Row[],
+    large?: Buffer,
   ): KeyVersions {
     const since = this.sinceOf(token, key)
     const versions = new Map<number, Version>()
@@ -250,7 +259,14 @@ export class ChangesPlan {
       return { versions: [...versions.values()], complete: false }
     for (const packed of [...history, head]) {
       const at = timestampOf(packed)
-      if (at > since) versions.set(at, unpackVersion(packed, this.incarnation))
+      if (at <= since) continue
+      const { incarnation } = this
+      versions.set(
+        at,
+        isOutline(packed)
+          ? decodeValueRow(large, at, incarnation)
+          : unpackVersion(packed, incarnation),
+      )
     }
     return { versions: [...versions.values()].sort(byTimestamp), complete: true }
   }

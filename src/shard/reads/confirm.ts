@@ -53,7 +53,7 @@ export function confirmReads(
     if (!rangeContains(state.descriptor.range, token)) return ELSEWHERE
     if (entry !== undefined) cached.push(entry)
     const head = entry ?? fetched?.heldHead(check)
-    if (head === undefined) fetch.wantHead(check.keyspace, check.key, token)
+    if (head === undefined) fetch.wantHead(check.keyspace, check.key, token, 'outline')
     else if (validateRead(state, check, head.version, now).kind === 'changed') {
       return { kind: 'changed', key: check.key }
     }

@@ -10,10 +10,11 @@ import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/p
 import { isLiveAt, outlineOf, writeEncodedRow, writeRow } from '../../versions/row-block.ts'
 import type { TokenRange } from '../descriptor.ts'
 import type { ExportRead } from '../messages/request.ts'
-import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
-import { decodeHeadKey, headKey, historyAtOrBelow, keyspaceBounds } from '../rows/keys.ts'
+import { type HistoryVersion } from '../rows/history-rows.ts'
+import { decodeHeadKey, headKey, keyspaceBounds } from '../rows/keys.ts'
 import { versionOfHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
+import { lookedUp, lookupRange, needsLookup } from './past-lookup.ts'
 import { pastVersionAt } from './reads.ts'
 
 export interface ExportHead extends Position {
@@ -76,9 +77,9 @@ export class SnapshotPlan {
 
   /** The history to read for a head; undefined if `write` needs none. */
   lookupOf({ token, key, isNewer, past }: ExportHead): ScanRange | undefined {
-    if (!isNewer || past !== undefined) return undefined
+    if (!isNewer || !needsLookup(past)) return undefined
     const { keyspace, at } = this.read
-    return { ...historyAtOrBelow(this.segment, keyspace, token, key, at), limit: 1 }
+    return lookupRange(this.segment, keyspace, { token, key }, past, at)
   }
 
   /**
@@ -93,7 +94,7 @@ export class SnapshotPlan {
       return
     }
     const version = isNewer
-      ? pastVersionAt(past ?? newestAtOrBelow(found?.value, at, incarnation), at)
+      ? pastVersionAt(lookedUp(past, found, at, incarnation), at)
       : unpackVersion(head as PackedVersion, incarnation)
     if (version?.value === undefined) return
     const isLive = isLiveAt({ isTombstone: false, expiry: version.expiry }, liveAt)

@@ -7,21 +7,29 @@
  * key.
  */
 import type { Key, KeyspaceId, Position, Segment, Timestamp } from '../../base/ids.ts'
-import { rowBytes, type Row, type ScanRange } from '../../storage/engine.ts'
+import { rowBytes, type NeedsValue, type Row, type ScanRange } from '../../storage/engine.ts'
 import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { ReadRow } from '../messages/request.ts'
-import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
-import { headKey, historyAtOrBelow } from '../rows/keys.ts'
+import { type HistoryVersion } from '../rows/history-rows.ts'
+import { headKey } from '../rows/keys.ts'
+import { lacksOutline } from '../rows/large-rows.ts'
+import { decodeHeadOrOutline } from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
 import { versionAt, type ShardState } from '../state/shard-state.ts'
+import { lookedUp, lookupRange, needsLookup } from './past-lookup.ts'
 import { readRowOf } from './read-rows.ts'
 import { pastVersionAt } from './reads.ts'
 
 /** Ranges to iterate, or keys to get. Keys beyond `maxBytes` of values may be left out. */
 export type EngineRequest =
-  readonly ScanRange[] | { readonly keys: readonly Buffer[]; readonly maxBytes: number }
+  | readonly ScanRange[]
+  | {
+      readonly keys: readonly Buffer[]
+      readonly maxBytes: number
+      readonly needsValue?: NeedsValue | undefined
+    }
 
 /**
  * A computation that needs engine rows. The caller resumes it with the rows of each range, or with
@@ -130,6 +138,8 @@ export class PageRows {
   readonly positions: Key[] = []
   lastPosition: Key | undefined
   private readonly accepts: ((head: ScanHead, live: Version) => boolean) | undefined
+  /** Whether the outline of a version is enough. */
+  private readonly omitsValues: boolean
   private readonly read: PageLimits
   private readonly at: Timestamp
   private bytes = 0
@@ -148,6 +158,7 @@ export class PageRows {
   /** @param accepts whether a live version belongs in the page; by default all do */
   constructor(read: PageLimits, at: Timestamp, accepts?: PageRows['accepts']) {
     this.accepts = accepts
+    this.omitsValues = read.keysOnly && accepts === undefined
     this.read = read
     this.at = at
     this.lookupsLeft = Math.max(read.limit, LOOKUPS)
@@ -172,7 +183,7 @@ export class PageRows {
           for (const row of history.flat()) this.lookupBytesLeft -= rowBytes(row)
         }
         const [row] = history.pop()!
-        const past = newestAtOrBelow(row?.value, this.at, head.source.incarnation)
+        const past = lookedUp(head.past, row, this.at, head.source.incarnation)
         version = pastVersionAt(past, this.at)
       }
       this.last = { token: head.token, key: head.key }
@@ -201,6 +212,13 @@ export class PageRows {
     return true
   }
 
+  /** Decodes a head row, which was read with its value unless the page needs none. */
+  decode({ value }: Row, { incarnation }: HeadSource): Version {
+    return this.omitsValues
+      ? decodeHeadOrOutline(value, incarnation)
+      : decodeHead(value, incarnation)
+  }
+
   private fetchCount(source: HeadSource): number {
     const wanted = Math.max(this.read.limit - this.rows.length, this.fetchAhead)
     const headBytes = this.headBytes ?? source.bytes / Math.max(source.keys, 1)
@@ -220,7 +238,8 @@ export class PageRows {
       .map(({ source, token, key }) => headKey(source.segment, keyspace, token, key))
     const filling = Math.max(this.read.maxBytes - this.bytes - ROW_BYTES, SLACK_BYTES)
     const maxBytes = Math.min(filling, this.fetchBytesLeft)
-    const found = keys.length === 0 ? [] : yield { keys, maxBytes }
+    const needsValue = this.omitsValues ? lacksOutline : undefined
+    const found = keys.length === 0 ? [] : yield { keys, maxBytes, needsValue }
     const heads: ScanHead[] = []
     let bytes = 0
     let next = 0
@@ -236,7 +255,7 @@ export class PageRows {
       if (row === undefined) continue
       bytes += row.value.length
       const { token, key, source, position } = candidate
-      const head = decodeHead(row.value, source.incarnation)
+      const head = this.decode(row, source)
       heads.push({ token, key, source, head, past: undefined, position })
     }
     this.fetchBytesLeft -= bytes
@@ -249,7 +268,7 @@ export class PageRows {
     const wanted = Math.max(this.read.limit - this.rows.length, this.lookAhead)
     const lookups = heads
       .slice(from, from + wanted)
-      .filter(({ head, past }) => timestampOf(head) > this.at && past === undefined)
+      .filter(({ head, past }) => timestampOf(head) > this.at && this.needsLookup(past))
       .slice(0, Math.min(this.lookupsLeft, CONCURRENT_LOOKUPS))
     this.lookupsLeft -= lookups.length
     this.lookAhead = Math.min(this.lookAhead * GROWTH, LOOKUPS)
@@ -265,12 +284,15 @@ export class PageRows {
     if (timestampOf(head) <= this.at) {
       return versionAt(unpackVersion(head, source.incarnation), this.at, source.gcPoint)
     }
-    return past === undefined ? 'in-engine' : pastVersionAt(past, this.at)
+    return this.needsLookup(past) ? 'in-engine' : pastVersionAt(past, this.at)
   }
 
-  private lookup({ token, key, source }: ScanHead): ScanRange {
-    const bounds = historyAtOrBelow(source.segment, this.read.keyspace, token, key, this.at)
-    return { ...bounds, limit: 1 }
+  private needsLookup(past: HistoryVersion | undefined): boolean {
+    return this.omitsValues ? past === undefined : needsLookup(past)
+  }
+
+  private lookup({ token, key, source, past }: ScanHead): ScanRange {
+    return lookupRange(source.segment, this.read.keyspace, { token, key }, past, this.at)
   }
 }
 

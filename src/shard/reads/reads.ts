@@ -37,7 +37,7 @@ export interface ReadNeeds {
   readonly fetch: RowFetch
 }
 
-/** Only the outline of a version is in memory. Repeat the read once the engine has its batch. */
+/** The outline of a version is stranded. Repeat the read once the engine has its batch. */
 export interface ReadUnwritten {
   readonly kind: 'unwritten'
 }
@@ -104,8 +104,15 @@ export function pointsAt(
   for (const entry of entries) {
     const cached = cachedAt(entry, at, gcPoint)
     if (cached !== 'past') {
-      if (isOutline(cached)) return { kind: 'unwritten' }
-      rows.push(readRowOf(keyspace, entry.key, cached, state.incarnation))
+      let version: Version | undefined | 'missing' = cached
+      if (isOutline(cached)) {
+        if (state.heads.hasStranded) return { kind: 'unwritten' }
+        fetch ??= new RowFetch(state, { purpose: 'read' })
+        fetch.wantValue(entry, cached!)
+        version = fetched?.foundValue(entry, cached!) ?? 'missing'
+      }
+      if (version === 'missing') isMissing = true
+      else rows.push(readRowOf(keyspace, entry.key, version, state.incarnation))
       continue
     }
     // Request all rows in one fetch. Fetching them one by one could livelock, because one row can
@@ -182,11 +189,11 @@ function locateAll(
     const entry = state.heads.get(keyspace, key)
     const token = entry?.token ?? tokenOf(keyspace, key, rules.partition)
     if (!rangeContains(state.descriptor.range, token)) return ELSEWHERE
-    if (entry !== undefined) {
+    if (entry !== undefined && !(state.lacksValue(entry) && entry.timestamp! <= lockedUpTo)) {
       entries.push(entry)
     } else {
       fetch ??= new RowFetch(state, { purpose: 'read' })
-      fetch.wantHead(keyspace, key, token)
+      fetch.wantHead(keyspace, key, token, 'value')
     }
   }
   if (fetch === undefined) return entries
@@ -206,6 +213,6 @@ function locateAll(
 function wantCached({ heads }: ShardState, fetch: RowFetch, points: readonly KeyRef[]): void {
   for (const { keyspace, key } of points) {
     const entry = heads.peek(keyspace, key)
-    if (entry?.dirty === false) fetch.wantHead(keyspace, key, entry.token)
+    if (entry?.dirty === false) fetch.wantHead(keyspace, key, entry.token, 'value')
   }
 }

@@ -9,12 +9,14 @@
  * and the rows that have become dirty since are therefore together at least as new as the fetch
  * itself.
  *
- * A fetch keeps values only while its owner has room for them. Beyond that it is *partial*: it has
- * the outlines of heads (rows/outlines.ts), and may lack versions and ranges.
+ * A head that is stored with its outline (rows/outlines.ts) arrives as that, unless its value is
+ * requested. A fetch keeps values only while its owner has room for them. Beyond that it is *partial*: it has
+ * the outlines of heads, and may lack versions and ranges.
  */
 import { assert } from '../../base/assert.ts'
 import type { Key, KeyRef, KeyspaceId, Timestamp, Token } from '../../base/ids.ts'
-import { rangeAfter, reachedEnd, type Row } from '../../storage/engine.ts'
+import { isCompanion } from '../../model/receipts.ts'
+import { rangeAfter, reachedEnd, type NeedsValue, type Row } from '../../storage/engine.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import { ownVersion } from '../../versions/packed-version.ts'
 import type { PrunedPage, Version } from '../../versions/version.ts'
@@ -23,15 +25,21 @@ import {
   decodeHeadKey,
   headKey,
   historyAtOrBelow,
+  largeKey,
   partitionBounds,
   type KeyBounds,
   type HeadPosition,
 } from '../rows/keys.ts'
+import { hasOutline, lacksOutline, pointerBy } from '../rows/large-rows.ts'
 import {
+  decodeHeadOrOutline,
   decodeOutline,
+  decodeValueRow,
   excerptOf,
   isOmissible,
+  isOutline,
   omittedAbove,
+  storedBytes,
   valueBytesIn,
 } from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
@@ -41,6 +49,7 @@ export interface FetchRange extends KeyBounds {
   /** Maximum number of rows; undefined = no limit. */
   readonly limit: number | undefined
   readonly maxBytes?: number
+  readonly needsValue?: NeedsValue
 }
 
 /** Requests the newest history version at or below `at`. */
@@ -64,6 +73,8 @@ interface WantedConflicts {
   readonly frozen: readonly Row[]
   found: readonly Row[] | undefined
 }
+
+export type HeadNeed = 'outline' | 'value'
 
 export interface FetchOptions {
   /**
@@ -111,6 +122,9 @@ export class RowFetch {
   /** Most fetches have no other row, so this head needs no name in `wanted`. */
   private firstHead: HeadPosition | undefined
   private wanted: Set<string> | undefined
+  /** The items of `keys` whose values are requested. A `read` requests all. */
+  private valueKeys: Set<Buffer> | undefined
+  private valueRows: Map<string, Buffer | undefined> | undefined
   private foundVersions: Map<string, HistoryVersion | undefined> | undefined
   private foundRanges: Map<string, readonly RangeRow[]> | undefined
   private rangesBytes = 0
@@ -134,29 +148,51 @@ export class RowFetch {
     return this.keys.length + this.ranges.length === 0
   }
 
+  /** For the engine read of `keys`. */
+  needsValue(key: Buffer, stored: Buffer): boolean {
+    return this.purpose === 'read' || !hasOutline(stored) || this.valueKeys?.has(key) === true
+  }
+
   /** Before `fill`: the requested head, if the fetch has no other row. */
   get onlyHead(): KeyRef | undefined {
     return this.keys.length === 1 && this.ranges.length === 0 ? this.firstHead : undefined
   }
 
   /**
-   * Requests a head for the cache.
-   * @param mayConflict if it becomes an outline, that should have an excerpt
+   * Requests a head for the cache. Of several requests for one head, the first counts.
+   * @param mayConflict if there is no room for its value, the outline should have an excerpt
    */
-  wantHead(keyspace: KeyspaceId, key: Key, token: Token, mayConflict = false): void {
+  wantHead(
+    keyspace: KeyspaceId,
+    key: Key,
+    token: Token,
+    need: HeadNeed,
+    mayConflict = false,
+  ): void {
     const { firstHead } = this
     const place = { keyspace, key, token }
     if (firstHead === undefined) this.firstHead = place
     else if (firstHead.key === key && firstHead.keyspace === keyspace) return
     else if (!this.isNew(`${keyspace}/${key}`)) return
-    this.wantRow(place, (row) => this.takeHead(place, row, mayConflict))
+    // Every write that has a receipt reads its value.
+    if (isCompanion(keyspace)) need = 'value'
+    const rowKey = headKey(this.state.segment, keyspace, token, key)
+    this.wantRow(place, rowKey, need === 'value', (row) =>
+      this.takeHead(place, row, need, mayConflict),
+    )
   }
 
-  /** Requests a head row for the caller alone. */
-  wantRow({ keyspace, token, key }: HeadPosition, take: (row: Buffer | undefined) => void): void {
-    this.expect(keyspace)
-    this.keys.push(headKey(this.state.segment, keyspace, token, key))
-    this.onValue.push(take)
+  /** Requests the whole version of an outline, for `foundValue`. */
+  wantValue(place: HeadPosition, outline: Version): void {
+    const { segment, large } = this.state
+    const { keyspace, token, key } = place
+    const at = outline.timestamp
+    const rowKey = pointerBy(large, { valueBytes: storedBytes(outline), timestamp: at })
+      ? largeKey(segment, keyspace, place, at)
+      : headKey(segment, keyspace, token, key)
+    this.wantRow(place, rowKey, true, (row) =>
+      (this.valueRows ??= new Map()).set(nameOf({ keyspace, key, at }), row),
+    )
   }
 
   /** @param isPage only the version's page of pruned clock entries is needed */
@@ -192,14 +228,14 @@ export class RowFetch {
     const dirty = frozen()
     const rows: RangeRow[] = []
     const take = (key: Key, row: Buffer): boolean => {
-      const isLarge = this.isLarge(range, row)
+      const isLarge = !hasOutline(row) && this.isLarge(range, row)
       this.rangesBytes += HEAD_BYTES + key.length + (isLarge ? 0 : row.length)
       if (this.rangesBytes > RANGES_BYTES_MAX && !this.hasRoomFor(HEAD_BYTES + row.length)) {
         this.cancel()
         return false
       }
       const isWhole = !isLarge || (needsValues && this.hasRoomFor(row.length))
-      rows.push({ key, version: this.decode(row, isWhole) })
+      rows.push({ key, version: this.decodeInRange(row, isWhole) })
       return true
     }
     this.wantHeadRows(range, take, () => {
@@ -210,7 +246,9 @@ export class RowFetch {
 
   /** Passes the heads of a range to `visit` until it returns false. Large values are omitted. */
   visitRange(range: LockRange, visit: (key: Key, head: Version) => boolean): void {
-    this.wantHeadRows(range, (key, row) => visit(key, this.decode(row, !this.isLarge(range, row))))
+    this.wantHeadRows(range, (key, row) =>
+      visit(key, this.decodeInRange(row, hasOutline(row) || !this.isLarge(range, row))),
+    )
   }
 
   wantConflicts(bounds: KeyBounds, frozen: readonly Row[]): void {
@@ -270,6 +308,16 @@ export class RowFetch {
     return version !== undefined || this.foundVersions?.has(name) === true ? version : 'missing'
   }
 
+  /**
+   * The whole version of an outline that is still in the cache; `missing` if it was not read.
+   * @throws MalformedBytes if the engine lacked it
+   */
+  foundValue({ keyspace, key }: KeyRef, { timestamp: at }: Version): Version | 'missing' {
+    const name = nameOf({ keyspace, key, at })
+    if (this.valueRows?.has(name) !== true) return 'missing'
+    return decodeValueRow(this.valueRows.get(name), at, this.state.incarnation)
+  }
+
   /** `missing` if neither this fetch nor an earlier one has read the version. */
   foundPage(keyspace: KeyspaceId, key: Key, at: Timestamp): PrunedPage | undefined | 'missing' {
     const name = nameOf({ keyspace, key, at })
@@ -301,31 +349,49 @@ export class RowFetch {
     return row.length > omittedAbove(large) && isOmissible(large, keyspace, valueBytesIn(row))
   }
 
-  private decode(row: Buffer, isWhole: boolean, mayConflict = false): Version {
-    const { incarnation } = this.state
-    if (isWhole) return decodeHead(row, incarnation)
-    return decodeOutline(row, incarnation, mayConflict && this.excerpts++ < EXCERPTS_MAX)
+  /** @param keepsAll whether to keep a value that the row has */
+  private decodeInRange(row: Buffer, keepsAll: boolean): Version {
+    return (keepsAll ? decodeHeadOrOutline : decodeOutline)(row, this.state.incarnation)
   }
 
-  private takeHead(place: HeadPosition, row: Buffer | undefined, mayConflict: boolean): void {
+  private takeHead(
+    place: HeadPosition,
+    row: Buffer | undefined,
+    need: HeadNeed,
+    mayConflict: boolean,
+  ): void {
     const { purpose, state } = this
+    const { incarnation } = state
     const pins = purpose === 'entry' || purpose === 'prefetch'
     // Concurrent fetches of one key decode it only once.
     const cached = purpose === 'outlines' ? undefined : state.heads.get(place.keyspace, place.key)
-    if (cached !== undefined) {
+    if (cached !== undefined && (need === 'outline' || !isOutline(cached.packed))) {
       if (pins) state.heads.pin(cached)
       return
     }
-    const isWhole = row === undefined || !this.isLarge(place, row) || this.hasRoomFor(row.length)
-    if (!isWhole && purpose === 'prefetch') {
-      this.cancel()
-      return
+    const isStoredOutline = need === 'outline' && row !== undefined && hasOutline(row)
+    if (isStoredOutline || !row || !this.isLarge(place, row) || this.hasRoomFor(row.length)) {
+      const version = row && (isStoredOutline ? decodeHeadOrOutline : decodeHead)(row, incarnation)
+      state.heads.fill(place, version, this.madeAt, pins)
+      if (purpose === 'outlines')
+        this.hold({ ...place, version: isStoredOutline ? version : version && ownVersion(version) })
+    } else if (purpose === 'prefetch') this.cancel()
+    else {
+      const wantsExcerpt = mayConflict && this.excerpts++ < EXCERPTS_MAX
+      this.hold({ ...place, version: decodeOutline(row, incarnation, wantsExcerpt) })
     }
-    const version = row && this.decode(row, isWhole, mayConflict)
-    if (isWhole) state.heads.fill(place, version, this.madeAt, pins)
-    if (!isWhole) this.hold({ ...place, version })
-    else if (purpose === 'outlines')
-      this.hold({ ...place, version: version && ownVersion(version) })
+  }
+
+  private wantRow(
+    { keyspace }: KeyRef,
+    rowKey: Buffer,
+    needsValue: boolean,
+    take: (row: Buffer | undefined) => void,
+  ): void {
+    this.expect(keyspace)
+    this.keys.push(rowKey)
+    this.onValue.push(take)
+    if (needsValue && this.purpose !== 'read') (this.valueKeys ??= new Set()).add(rowKey)
   }
 
   private wantRows(range: FetchRange, take: (rows: readonly Row[]) => void): void {
@@ -339,7 +405,7 @@ export class RowFetch {
     onEnd?: () => void,
   ): void {
     const wantPage = (bounds: KeyBounds, maxBytes: number): void => {
-      const page = { ...bounds, limit: PAGE_ROWS, maxBytes }
+      const page = { ...bounds, limit: PAGE_ROWS, maxBytes, needsValue: lacksOutline }
       this.wantRows(page, (rows) => {
         if (!rows.every(({ key, value }) => take(decodeHeadKey(key).key, value))) return
         if (reachedEnd(page, rows)) onEnd?.()

@@ -23,7 +23,7 @@ import {
   partitionBounds,
   type KeyBounds,
 } from '../rows/keys.ts'
-import { decodeHead } from '../rows/rows.ts'
+import { hasOutline } from '../rows/large-rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import type { DenseRanges } from './dense-ranges.ts'
 import { freezeHeads } from './dirty-heads.ts'
@@ -169,7 +169,8 @@ class ScanPlan {
       rowsPerTrip: areSmall ? CONCURRENT_GETS : SLACK_ROWS,
       maxBytes: read.maxBytes + SLACK_BYTES,
       // A scan across partitions also passes keys outside [start, end).
-      needsValue: (key: Buffer) => covers(read, this.range, decodeHeadKey(key)),
+      needsValue: (key: Buffer, stored: Buffer) =>
+        !(read.keysOnly && hasOutline(stored)) && covers(read, this.range, decodeHeadKey(key)),
     }
     for (;;) {
       const rows = (yield [range])[0]!
@@ -214,7 +215,7 @@ class ScanPlan {
       if (isReplaced || !covers(this.read, this.range, position)) continue
       // Spreading `position` here would cost more than all other work per row.
       const { token, key } = position
-      const head = decodeHead(row.value, source.incarnation)
+      const head = this.found.decode(row, source)
       heads.push({ token, key, source, head, past: undefined })
     }
     return lastRow === undefined ? heads.concat(frozen.slice(this.frozenMerged)) : heads

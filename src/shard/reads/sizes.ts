@@ -32,7 +32,7 @@ export function newestSizes(
     if (entry !== undefined) cached.push(entry)
     const head = entry ?? fetched?.heldHead({ keyspace, key })
     if (head === undefined) {
-      fetch.wantHead(keyspace, key, token)
+      fetch.wantHead(keyspace, key, token, pop === undefined ? 'outline' : 'value')
       continue
     }
     const { version } = head

@@ -12,6 +12,7 @@
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import type { GatherList } from '../../base/gather-list.ts'
 import type { Timestamp } from '../../base/ids.ts'
+import { BLOB_MIN_BYTES } from '../../storage/engine.ts'
 import { writePacked, type PackedVersion } from '../../versions/packed-version.ts'
 import { readVersion } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
@@ -32,10 +33,10 @@ interface Superseded {
 }
 
 /**
- * A row accepts no more versions once it has this many bytes. Rows of 4 KiB would go to RocksDB
+ * A row accepts no more versions once it has this many bytes. Longer rows would go to RocksDB
  * blob files, and reading one version reads its whole row.
  */
-export const HISTORY_ROW_BYTES = 3072
+export const HISTORY_ROW_BYTES = (BLOB_MIN_BYTES * 3) / 4
 
 const rowWriter = new ByteWriter(4096)
 

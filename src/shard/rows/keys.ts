@@ -22,6 +22,7 @@ import {
   type KeyRef,
   type KeyspaceId,
   type OperationId,
+  type Position,
   type Segment,
   type ShardId,
   type Timestamp,
@@ -110,8 +111,16 @@ export function isHistoryKey(bytes: Buffer): boolean {
  */
 export function largeKeyFor(pointing: Buffer, at: Timestamp): Buffer {
   const place = isHeadKey(pointing) ? decodeHeadKey(pointing) : decodeHistoryKey(pointing)
-  const segment = pointing.readUInt32BE(SEGMENT_OFFSET) as Segment
-  return versionPrefix(TABLE.large, segment, place.keyspace, place.token)
+  return largeKey(pointing.readUInt32BE(SEGMENT_OFFSET) as Segment, place.keyspace, place, at)
+}
+
+export function largeKey(
+  segment: Segment,
+  keyspace: KeyspaceId,
+  place: Position,
+  at: Timestamp,
+): Buffer {
+  return versionPrefix(TABLE.large, segment, keyspace, place.token)
     .rawLatin1(place.key)
     .u64be(at)
     .finish()

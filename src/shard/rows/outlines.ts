@@ -3,11 +3,14 @@
  * read, to evaluate a condition on the version, and to delete or overwrite it. Code that reads the
  * value of an outline fails an assertion, so it cannot compute a result that differs by replica.
  *
+ * The head row of a large version holds its outline (large-rows.ts), so those operations do not read
+ * the value. An entry that has no room for other values makes outlines of them too.
+ *
  * An outline may have an *excerpt*: the start of the value, as a conflict's explanation shows it.
  */
 import { AssertionError } from '../../base/assert.ts'
 import { ByteReader, MalformedBytes } from '../../base/bytes.ts'
-import type { KeyspaceId } from '../../base/ids.ts'
+import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { isCompanion } from '../../model/receipts.ts'
 import type { PackedVersion } from '../../versions/packed-version.ts'
 import { SIDE_BOUNDS, truncateSide, truncateValue } from '../../versions/truncate-explanation.ts'
@@ -15,12 +18,14 @@ import { valueBytes, withOwnBytes } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
 import { FLAG_TOMBSTONE, skipToValue } from '../../versions/version-codec.ts'
 import type { ConflictSide, Version } from '../../versions/version.ts'
-import type { LargeRule } from './large-rows.ts'
-import { decodeHead, versionOfHead } from './rows.ts'
+import { encodeHeadPointer, hasOutline, outlineIn, type LargeRule } from './large-rows.ts'
+import { decodeHead, encodeHead, versionOfHead } from './rows.ts'
 
 /** Indexed by tag (versions/types/index.ts). */
 const TYPES: readonly Value['type'][] = ['int', 'string', 'string', 'bytes', 'list', 'json']
-/** The encoding of the integer 0. */
+/** It stands in for the value while an outline is encoded or decoded. */
+const ZERO: Value = { type: 'int', value: 0n }
+/** Its encoding. */
 const SMALL_VALUE = Buffer.alloc(9)
 
 class OmittedValue {
@@ -40,11 +45,13 @@ class OmittedValue {
 }
 
 /**
- * The size above which a replica may omit a value, in bytes: 2 KiB. A replica without large rows
- * omits none, because it could not move one to history (state/stage-rows.ts).
+ * The size above which an entry may drop a value that it has read, in bytes: 2 KiB. A replica
+ * without large rows drops none, because it could not move one to history (state/stage-rows.ts).
  */
 export function omittedAbove(rule: LargeRule | undefined): number {
-  return rule === undefined ? Infinity : Math.max(4, rule.bytes / 32)
+  if (rule === undefined) return Infinity
+  const bytes = rule.hasOutlines ? rule.bytes : Math.max(4, rule.bytes / 32)
+  return Math.min(bytes, omittedAbove(rule.earlier))
 }
 
 /** Whether an entry may do without this value. Receipts are read by every write that has one. */
@@ -109,9 +116,45 @@ export function valueBytesIn(row: Buffer): number {
 export function decodeOutline(row: Buffer, incarnation: string, wantsExcerpt = false): Version {
   const bytes = valueBytesIn(row)
   if (wantsExcerpt && bytes > SIDE_BOUNDS.valueBytes) return excerptOf(decodeHead(row, incarnation))
-  const start = row.length - bytes
-  const type = TYPES[row[start]!]
-  if (type === undefined) throw new MalformedBytes(`unknown value tag ${row[start]}`)
-  const head = decodeHead(Buffer.concat([row.subarray(0, start), SMALL_VALUE]), incarnation)
+  return outlineFrom(row.subarray(0, row.length - bytes + 1), bytes, incarnation)
+}
+
+/**
+ * Decodes a head row that may be a pointer with an outline.
+ * @throws MalformedBytes
+ */
+export function decodeHeadOrOutline(row: Buffer, incarnation: string): Version {
+  if (!hasOutline(row)) return decodeHead(row, incarnation)
+  const { outline, bytes } = outlineIn(row)
+  return outlineFrom(outline, bytes, incarnation)
+}
+
+/** The head row with the pointer and the outline of a version, which may itself be an outline. */
+export function encodeOutlineRow(version: Version, bytes: number, incarnation: string): Buffer {
+  const row = encodeHead({ ...version, value: ZERO }, incarnation)
+  const tagAt = row.length - SMALL_VALUE.length
+  row[tagAt] = TYPES.indexOf(version.value!.type)
+  return encodeHeadPointer({ at: version.timestamp, bytes }, row.subarray(0, tagAt + 1))
+}
+
+/**
+ * Decodes the row that should have the value of the outline at `at`.
+ * @throws MalformedBytes
+ */
+export function decodeValueRow(
+  row: Buffer | undefined,
+  at: Timestamp,
+  incarnation: string,
+): Version {
+  const version = row && decodeHead(row, incarnation)
+  if (version?.timestamp !== at) throw new MalformedBytes(`the value of version ${at} is missing`)
+  return version
+}
+
+/** @param start a head row up to and including the tag of its value */
+function outlineFrom(start: Buffer, bytes: number, incarnation: string): Version {
+  const type = TYPES[start.at(-1)!]
+  if (type === undefined) throw new MalformedBytes(`unknown value tag ${start.at(-1)}`)
+  const head = decodeHead(Buffer.concat([start.subarray(0, -1), SMALL_VALUE]), incarnation)
   return { ...head, value: new OmittedValue(type, bytes) }
 }

@@ -25,12 +25,10 @@ import {
 } from '../../base/ids.ts'
 import type { Row } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
-import { valueBytes } from '../../versions/value-codec.ts'
-import type { Value } from '../../versions/value.ts'
 import type { Version } from '../../versions/version.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
 import { elementCount } from '../../versions/indexes/overflow-rows.ts'
-import { deleteFieldRows, fieldRowsOf, type HeadRows } from './field-rows.ts'
+import { deleteFieldRows, deleteFieldRowsLater, fieldRowsOf, type HeadRows } from './field-rows.ts'
 import type { HeadCache } from './head-cache.ts'
 import type { HeadEntry } from './head-entry.ts'
 import {
@@ -51,7 +49,7 @@ import {
 } from '../rows/keys.ts'
 import type { IndexWriter } from '../rows/index-writer.ts'
 import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
-import { decodeHead } from '../rows/rows.ts'
+import { decodeHeadOrOutline, isOutline, storedBytes, withoutValue } from '../rows/outlines.ts'
 
 /** The earliest due time is unknown until a sweep has read the lists. */
 const UNKNOWN = timestamp(0)
@@ -70,10 +68,9 @@ interface Shard {
   readonly gcPoints: ReadonlyMap<KeyspaceId, Timestamp>
   /** Number of garbage lists that this replica has written. */
   garbageLists: number
-  listedSince: Timestamp | undefined
+  listedSince: Timestamp
   collectedBytes: number
-  readonly lastTimestamp: Timestamp
-  readonly maxCommitTimestamp: Timestamp
+  readonly newestTimestamp: Timestamp
   gcPoint(keyspace: KeyspaceId): Timestamp
   isCollected(keyspace: KeyspaceId, head: Version): boolean
   meanRowBytes(keyspace: KeyspaceId): number
@@ -98,10 +95,9 @@ interface HeadOutline {
   readonly version: Version | undefined
   readonly timestamp: Timestamp | undefined
   readonly valueBytes: number
-  readonly fieldRows: readonly HeadRows[]
+  /** Undefined = they are not known. */
+  readonly fieldRows: readonly HeadRows[] | undefined
 }
-
-const SOME_VALUE: Value = { type: 'string', value: '' }
 
 /** A list that an engine read may not have seen yet. */
 interface RecentList {
@@ -157,7 +153,14 @@ export class Sweep {
     this.keyBytes += key.length
   }
 
-  countFieldRows(found: readonly HeadRows[]): readonly HeadRows[] {
+  /** The rows that a head has in field indexes; undefined if it is an outline. */
+  fieldRowsOf(
+    index: IndexWriter | undefined,
+    key: Key,
+    head: Version,
+  ): readonly HeadRows[] | undefined {
+    if (isOutline(head)) return undefined
+    const found = fieldRowsOf(index, { keyspace: this.keyspace, key }, head)
     for (const { rows } of found) this.fieldRows += elementCount(rows)
     return found
   }
@@ -275,15 +278,9 @@ export class Garbage {
     this.writer.created(entry, at)
   }
 
-  /** From now on, lists created heads too. */
-  listAllChanges(): void {
-    const { state } = this
-    state.listedSince ??= timestamp(Math.max(state.lastTimestamp, state.maxCommitTimestamp))
-  }
-
-  /** Reports that lists may be missing. Until `listAllChanges`, no search relies on them. */
+  /** Reports that lists may be missing. No search for the changes so far relies on them. */
   listsLost(): void {
-    this.state.listedSince = undefined
+    this.state.listedSince = this.state.newestTimestamp
   }
 
   // ---- sweeping
@@ -349,7 +346,7 @@ export class Garbage {
   }
 
   /**
-   * Supplies the next requested head rows, in order. Once the sweep is full, none is awaited.
+   * Supplies the next requested head rows, in order. Outlines are enough. Once the sweep is full, none is awaited.
    * @throws MalformedBytes if a row is corrupt
    */
   fill(sweep: Sweep, values: readonly (Buffer | undefined)[], index?: IndexWriter): void {
@@ -359,10 +356,14 @@ export class Garbage {
       if (value === undefined) return
       head.requested = sweep.fieldRows < FIELD_ROWS_MAX
       if (!head.requested) return
-      const version = decodeHead(value, this.state.incarnation)
-      const expired = this.state.isCollected(keyspace, version) ? version : undefined
-      const rows = fieldRowsOf(index, { keyspace, key: head.row.key }, expired)
-      head.found = outlineOf(version, sweep.countFieldRows(rows))
+      const version = decodeHeadOrOutline(value, this.state.incarnation)
+      const isCollected = this.state.isCollected(keyspace, version)
+      head.found = {
+        version: version.value === undefined ? version : withoutValue(version),
+        timestamp: version.timestamp,
+        valueBytes: storedBytes(version),
+        fieldRows: isCollected ? sweep.fieldRowsOf(index, head.row.key, version) : undefined,
+      }
     })
     if (sweep.fieldRows < FIELD_ROWS_MAX) return
     for (const head of sweep.awaited.splice(0)) head.requested = false
@@ -467,10 +468,9 @@ export class Garbage {
       this.countDeleted(sweep, present!.valueBytes)
       const place = { keyspace, key: row.key }
       if (index?.covers(keyspace) === true) index.table.delete(batch, state.segment, place)
-      const fieldRows = entry
-        ? sweep.countFieldRows(fieldRowsOf(index, place, version))
-        : head.found!.fieldRows
-      deleteFieldRows(batch, state.segment, place, fieldRows)
+      const fieldRows = entry ? sweep.fieldRowsOf(index, row.key, version) : head.found!.fieldRows
+      if (fieldRows !== undefined) deleteFieldRows(batch, state.segment, place, fieldRows)
+      else deleteFieldRowsLater(batch, state, index, { ...place, token: row.token }, version)
       const pointer = pointerBy(state.large, present!)
       if (pointer !== undefined) batch.delete(largeKeyFor(head.key, pointer.at))
       if (entry !== undefined) state.heads.drop(entry)
@@ -505,15 +505,6 @@ export class Garbage {
   private forgetRecent(): void {
     if (this.sweep !== undefined || this.recent.length === 0) return
     this.recent = this.recent.filter(({ sequence }) => sequence > this.writtenUpTo)
-  }
-}
-
-function outlineOf({ value, ...rest }: Version, fieldRows: readonly HeadRows[]): HeadOutline {
-  return {
-    fieldRows,
-    version: { ...rest, value: value && SOME_VALUE },
-    timestamp: rest.timestamp,
-    valueBytes: value === undefined ? 0 : valueBytes(value),
   }
 }
 

@@ -6,15 +6,17 @@
  * Superseded versions stay attached to their key's entry in the same way, until the engine has
  * written their history rows.
  *
- * While a log entry is applied, a clean head may be an outline (rows/outlines.ts). Afterwards only
- * superseded outlines remain, until their batch is written.
+ * A clean head may be an outline (rows/outlines.ts), and so may the oldest superseded version of a
+ * dirty one. Readers take its value from its large row. An outline whose value is not in such a
+ * row, or whose row is being deleted, is *stranded*. That lasts until the end of the log entry if
+ * it stays the head, and otherwise until its batch is written.
  *
  * One `HeadCacheBudget` bounds the estimated size of the caches of all shards on a node. Eviction
  * uses the CLOCK (second chance) algorithm: a hand walks each cache in insertion order and evicts
  * entries that were not used since its last visits. Replicas evict differently, so evaluation must
  * never depend on which keys are cached.
  */
-import { LazyMap } from '../../base/lazy-map.ts'
+import { LazyMap, LazySet } from '../../base/lazy-map.ts'
 import { assert } from '../../base/assert.ts'
 import { partitionPoint } from '../../base/binary-search.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
@@ -82,10 +84,10 @@ export class HeadCache {
   /** How many of the first of them are in the order of keyspace and key. */
   private sortedDirty = 0
   private pinnedEntries: HeadEntry[] = []
-  /** The entries that have been given an outline since the last `unpin`. */
-  private outlined: HeadEntry[] = []
-  /** The last batch with a superseded outline; undefined once the engine has written it. */
-  private outlinesIn: number | undefined = undefined
+  /** The entries whose values the log entry has dropped since the last `unpin`. */
+  private readonly outlined = new LazySet<HeadEntry>()
+  /** The last batch with a stranded outline; undefined once the engine has written it. */
+  private strandedIn: number | undefined = undefined
   private hands: IterableIterator<HeadEntry>[] = []
   private cleaned = FROM_ENGINE
   private changes = 0
@@ -116,14 +118,14 @@ export class HeadCache {
     return this.pendingHeads.length + this.pendingHistoryRows
   }
 
-  /** Whether some dirty history lacks its value. */
-  get hasOutlines(): boolean {
-    return this.outlinesIn !== undefined
+  /** Whether some dirty history has a stranded outline. */
+  get hasStranded(): boolean {
+    return this.strandedIn !== undefined
   }
 
   /** Whether such history is not yet in a write batch. */
-  get hasPendingOutlines(): boolean {
-    return this.outlinesIn === PENDING
+  get hasPendingStranded(): boolean {
+    return this.strandedIn === PENDING
   }
 
   get(keyspace: KeyspaceId, key: Key): HeadEntry | undefined {
@@ -245,8 +247,10 @@ export class HeadCache {
    */
   ensure(place: HeadPosition, version: Version): HeadEntry {
     const { keyspace, key } = place
-    if (this.get(keyspace, key) === undefined) {
-      if (isOutline(version)) this.setOutline(this.insert(place), version)
+    const present = this.get(keyspace, key)
+    // The new outline may have an excerpt.
+    if (present === undefined || isOutline(present.packed)) {
+      if (isOutline(version)) this.setOutline(present ?? this.insert(place), version)
       else this.fill(place, version, this.changes, false)
     }
     const entry = this.get(keyspace, key)
@@ -260,17 +264,24 @@ export class HeadCache {
     this.setOutline(entry, withoutValue(entry.version!, entry.valueBytes))
   }
 
+  /** Replaces the outline of a clean head with its whole version. */
+  restoreValue(entry: HeadEntry, version: Version): void {
+    const { headBytes } = entry
+    entry.setHead(version, false)
+    this.grow(entry, entry.headBytes - headBytes)
+  }
+
   private setOutline(entry: HeadEntry, outline: Version): void {
     const { headBytes } = entry
     entry.setOutline(outline)
     this.grow(entry, entry.headBytes - headBytes)
     this.pin(entry)
-    this.outlined.push(entry)
+    this.outlined.add(entry)
   }
 
   /**
    * Inserts a head that was read from the engine, unless apply may have changed the key since the
-   * read started.
+   * read started. It may be the outline of a version that has a large row.
    */
   fill(place: HeadPosition, version: Version | undefined, beganAt: number, pin: boolean): void {
     // The replica was closed while the read was in flight.
@@ -279,13 +290,16 @@ export class HeadCache {
     const present = this.get(keyspace, key)
     if (present !== undefined) {
       if (pin) this.pin(present)
+      if (isOutline(present.packed) && present.timestamp === version?.timestamp)
+        if (!isOutline(version)) this.restoreValue(present, version!)
       return
     }
     // An entry that changed after the read started has been evicted. It may have been this key's,
     // so the result may be stale.
     if (this.evictedChange > beganAt) return
     const entry = this.insert(place)
-    if (version !== undefined) entry.setHead(version, false)
+    if (isOutline(version)) entry.setOutline(version!)
+    else if (version !== undefined) entry.setHead(version, false)
     this.grow(entry, entry.headBytes)
     if (pin) this.pin(entry)
   }
@@ -294,7 +308,8 @@ export class HeadCache {
   adopt(head: StoredHead): void {
     if (this.has(head.keyspace, head.key)) return
     const entry = this.insert(head)
-    entry.setPacked(head.packed, head.valueBytes)
+    if (isOutline(head.packed)) entry.setOutline(head.packed as Version)
+    else entry.setPacked(head.packed, head.valueBytes)
     entry.wasSent = true
     this.grow(entry, entry.headBytes)
   }
@@ -314,15 +329,16 @@ export class HeadCache {
     this.pinnedEntries.push(entry)
   }
 
-  /** Unpins all entries and evicts outlines, once the log entry that needed them is applied. */
+  /** Unpins all entries and evicts dropped values, once the log entry that needed them is applied. */
   unpin(): void {
     for (const entry of this.pinnedEntries) entry.pinned = false
     this.pinnedEntries = []
-    if (this.outlined.length === 0) return
-    for (const entry of this.outlined.splice(0)) {
-      if (entry.dirty) this.outlinesIn = PENDING
-      else this.remove(entry)
+    if (this.outlined.size === 0) return
+    for (const entry of this.outlined) {
+      if (!entry.dirty) this.remove(entry)
+      else if (isStranded(entry)) this.strandedIn = PENDING
     }
+    this.outlined.clear()
   }
 
   /**
@@ -346,7 +362,7 @@ export class HeadCache {
       entry.loadedAt = undefined
       entry.isNew = false
     }
-    if (this.outlinesIn === PENDING) this.outlinesIn = sequence
+    if (this.strandedIn === PENDING) this.strandedIn = sequence
     this.pendingHeads = []
     this.pendingHistoryRows = this.pendingBytes = 0
   }
@@ -354,8 +370,8 @@ export class HeadCache {
   /** Reports that the engine has written all batches up to `sequence`. */
   cleanUpTo(sequence: number): void {
     this.cleaned = Math.max(this.cleaned, sequence)
-    const { outlinesIn = PENDING } = this
-    if (outlinesIn !== PENDING && outlinesIn <= this.cleaned) this.outlinesIn = undefined
+    const { strandedIn = PENDING } = this
+    if (strandedIn !== PENDING && strandedIn <= this.cleaned) this.strandedIn = undefined
     const entries = this.dirtyEntries
     const lastSorted = entries[this.sortedDirty - 1]
     let kept = 0
@@ -431,7 +447,7 @@ export class HeadCache {
     this.pinnedEntries = this.pinnedEntries.filter(isOther)
     this.dirtyEntries = this.dirtyEntries.filter(isOther)
     this.sortedDirty = 0
-    this.outlined = this.outlined.filter(isOther)
+    for (const entry of this.outlined) if (!isOther(entry)) this.outlined.delete(entry)
     this.keyspaces.delete(keyspace)
     this.recent = undefined
     this.hands = []
@@ -444,7 +460,7 @@ export class HeadCache {
    * nothing reads here any more, until it evicts them.
    */
   splitOff(from: number): HeadCache {
-    assert(!this.hasOutlines, 'a shard was split while its history lacks values')
+    assert(!this.hasStranded, 'a shard was split while its history lacks values')
     const other = new HeadCache(this.budget, this.incarnation)
     // Invalidate in-flight reads, so that they cannot reinsert the moved keys.
     this.changes += 1
@@ -499,6 +515,11 @@ export class HeadCache {
     this.bytes += change
     this.budget.add(change)
   }
+}
+
+/** For a pending entry: whether its outline has no large row that outlasts the batch. */
+function isStranded({ outline, replaced, history }: HeadEntry): boolean {
+  return outline !== undefined && (replaced === undefined || history![0]!.delta !== undefined)
 }
 
 /**

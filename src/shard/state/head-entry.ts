@@ -17,7 +17,7 @@ import type { Version } from '../../versions/version.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import { type HeadPosition } from '../rows/keys.ts'
 import type { Pointer } from '../rows/large-rows.ts'
-import { storedBytes } from '../rows/outlines.ts'
+import { isOutline, storedBytes } from '../rows/outlines.ts'
 
 /** The `sequence` of a change that is not yet in a write batch. */
 export const PENDING = -1
@@ -124,6 +124,15 @@ export class HeadEntry implements HeadPosition {
   /** Whether the key has a head that is a simple version (versions/packed-version.ts). */
   get isSimple(): boolean {
     return this.packed !== undefined && isSimple(this.packed)
+  }
+
+  /**
+   * The version of which only the outline is in memory, if there is one. It is or was the engine's
+   * head, so it is the entry's oldest.
+   */
+  get outline(): Version | undefined {
+    const oldest = this.past === undefined ? this.packed : this.past[0]!.packed
+    return isOutline(oldest) ? (oldest as Version) : undefined
   }
 
   /** Superseded versions that the engine may lack, oldest first. */

@@ -9,13 +9,13 @@ import {
   replicaId,
   segment,
   shardId,
-  timestamp,
   type KeyspaceId,
   type ReplicaId,
   type Segment,
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
+import { upgradeReplicaState } from '../../migrations/replica-state.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import {
   descriptorProblem,
@@ -86,32 +86,23 @@ export interface MetaRow extends NewShard {
    * The rule for large values; undefined = no row of the replica holds a pointer. Not replicated.
    */
   readonly large: LargeRule | undefined
-  /**
-   * The garbage lists name every key with a version above this timestamp; undefined = they do not
-   * name created keys. Not replicated.
-   */
-  readonly listedSince?: Timestamp | undefined
-  /** They end the row, and only if there are any, which needs cluster version 10. */
+  /** The garbage lists name every key with a version above this timestamp. Not replicated. */
+  readonly listedSince: Timestamp
+  /** They end the row, if there are any. */
   readonly nameFences?: NameFences
 }
 
-/** Format 7 added created keys to the garbage lists. */
-export const META_FORMAT = 7
-/** Format 6 added separate rows for large versions. Written while created keys are not listed. */
-const FORMAT_WITH_LARGE = 6
-/**
- * Written while a replica has no rule for large values, so that older releases can still read it.
- */
-const FORMAT_WITHOUT_LARGE = 5
-/** Written by RingKV 0.1.0, which had neither membership changes nor replacement shards. */
-const FORMAT_WITH_FIXED_MEMBERS = 3
+/** It has a rule for large values with outlines, before the one for bare pointers. */
+export const META_FORMAT = 8
+/** Written until the replica stores outlines, which needs cluster version 15. */
+const FORMAT_WITHOUT_OUTLINES = 7
 
 const metaWriter = new ByteWriter(1024)
 
 export function encodeMeta(meta: MetaRow): Buffer {
-  const { large, listedSince } = meta
-  const older = large === undefined ? FORMAT_WITHOUT_LARGE : FORMAT_WITH_LARGE
-  const format = listedSince === undefined ? older : META_FORMAT
+  const { large } = meta
+  const [outlined, bare] = large?.hasOutlines === true ? [large, large.earlier] : [undefined, large]
+  const format = outlined === undefined ? FORMAT_WITHOUT_OUTLINES : META_FORMAT
   const writer = metaWriter.reset().u8(format).varint(meta.segment)
   writeDescriptor(writer, meta.descriptor)
   writeConfState(writer, meta.confState)
@@ -131,23 +122,24 @@ export function encodeMeta(meta: MetaRow): Buffer {
   for (const keyspace of meta.gcPoints.keys()) meta.usage.get(keyspace)!.write(writer)
   meta.dropped.write(writer)
   writeList(writer, meta.inherits, (to, shard) => to.varint(shard))
-  if (listedSince !== undefined) writer.varint(listedSince).bool(large !== undefined)
-  if (large !== undefined) writer.varint(large.bytes).varint(large.since)
+  writer.varint(meta.listedSince)
+  if (outlined !== undefined) writer.varint(outlined.bytes).varint(outlined.since)
+  writer.bool(bare !== undefined)
+  if (bare !== undefined) writer.varint(bare.bytes).varint(bare.since)
   if (meta.nameFences?.length) writeList(writer, meta.nameFences, writeNameFence)
   return writer.finish()
 }
 
 /** @throws MalformedBytes if the bytes are not a `meta` row */
 export function decodeMeta(bytes: Uint8Array): MetaRow {
-  const reader = new ByteReader(bytes)
+  const reader = new ByteReader(upgradeReplicaState(bytes))
   const format = reader.u8()
-  const hasFixedMembers = format === FORMAT_WITH_FIXED_MEMBERS
-  if ((format < FORMAT_WITHOUT_LARGE || format > META_FORMAT) && !hasFixedMembers) {
+  if (format !== FORMAT_WITHOUT_OUTLINES && format !== META_FORMAT) {
     throw new MalformedBytes(`unknown meta format ${format}`)
   }
   const row = {
     segment: segment(reader.varint()),
-    descriptor: readDescriptor(reader, hasFixedMembers),
+    descriptor: readDescriptor(reader),
     confState: readConfState(reader),
     appliedIndex: reader.varint(),
     appliedTerm: reader.varint(),
@@ -155,8 +147,8 @@ export function decodeMeta(bytes: Uint8Array): MetaRow {
     maxCommitTimestamp: readTimestamp(reader),
     readBound: readTimestamp(reader),
     closed: { timestamp: readTimestamp(reader), index: reader.varint() },
-    replacedAt: hasFixedMembers ? timestamp(0) : readTimestamp(reader),
-    replaces: shardId(hasFixedMembers ? 0 : reader.varint()),
+    replacedAt: readTimestamp(reader),
+    replaces: shardId(reader.varint()),
     gcPoints: new Map(
       readList(reader, (from) => [readKeyspace(from), readTimestamp(from)] as const),
     ),
@@ -166,13 +158,18 @@ export function decodeMeta(bytes: Uint8Array): MetaRow {
   for (const keyspace of row.gcPoints.keys()) usage.set(keyspace, KeyspaceUsage.read(reader))
   const dropped = DroppedKeyspaces.read(reader)
   const inherits = readList(reader, (from) => shardId(from.varint()))
-  const listed = format === META_FORMAT ? { listedSince: readTimestamp(reader) } : {}
-  const hasLarge = format === META_FORMAT ? reader.bool() : format === FORMAT_WITH_LARGE
-  const large = hasLarge ? { bytes: reader.varint(), since: readTimestamp(reader) } : undefined
+  const listedSince = readTimestamp(reader)
+  const outlined = format === META_FORMAT ? readRule(reader, true) : undefined
+  const earlier = reader.bool() ? readRule(reader, false) : undefined
+  const large = outlined && earlier ? { ...outlined, earlier } : (outlined ?? earlier)
   const fenced = reader.done ? {} : { nameFences: readList(reader, readNameFence) }
   if (fenced.nameFences?.length === 0) throw new MalformedBytes('an empty list of name fences')
   reader.expectEnd()
-  return { ...row, usage, dropped, inherits, large, ...listed, ...fenced }
+  return { ...row, usage, dropped, inherits, large, listedSince, ...fenced }
+}
+
+function readRule(reader: ByteReader, hasOutlines: boolean): LargeRule {
+  return { bytes: reader.varint(), since: readTimestamp(reader), hasOutlines }
 }
 
 function writeNameFence(writer: ByteWriter, { keyspace, mapVersion }: NameFence): void {
@@ -198,14 +195,14 @@ function writeDescriptor(writer: ByteWriter, descriptor: Descriptor): void {
   )
 }
 
-function readDescriptor(reader: ByteReader, hasFixedMembers: boolean): Descriptor {
+function readDescriptor(reader: ByteReader): Descriptor {
   const descriptor = {
     shard: shardId(reader.varint()),
     range: { start: reader.varint(), end: reader.varint() },
     epoch: { config: reader.varint(), range: reader.varint() },
     incarnation: reader.utf8(),
     nextReplica: replicaId(reader.varint()),
-    settled: hasFixedMembers || reader.bool(),
+    settled: reader.bool(),
     replicas: readList(reader, readPlace),
   }
   const problem = descriptorProblem(descriptor)

@@ -20,6 +20,7 @@ import { ConflictLog } from './conflict-log.ts'
 import type { Descriptor, TokenRange } from '../descriptor.ts'
 import type { PlannedDelta } from '../rows/delta-rows.ts'
 import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
+import { isOutline } from '../rows/outlines.ts'
 import { NO_FENCES, type NameFences } from './name-fences.ts'
 import { inKeyspaceRange, type DroppedKeyspaces, type KeyspaceRange } from './dropped-keyspaces.ts'
 import { ExtraIndexRows } from './extra-index-rows.ts'
@@ -95,7 +96,7 @@ export class ShardState {
   inherits: readonly ShardId[]
   /** See `MetaRow`. */
   large: LargeRule | undefined
-  listedSince: Timestamp | undefined
+  listedSince: Timestamp
 
   /** @param parts the state that the right-hand shard of a split inherits; empty by default */
   constructor(meta: MetaRow, caches: HeadCacheBudget, parts?: SplitOffParts) {
@@ -196,6 +197,11 @@ export class ShardState {
   /** Whether this head has been garbage-collected. */
   isCollected(keyspace: KeyspaceId, head: Version): boolean {
     return isCollected(head, this.gcPoint(keyspace))
+  }
+
+  /** Whether the head is an outline whose value can be read. That of a collected one may be gone. */
+  lacksValue(entry: HeadEntry): boolean {
+    return isOutline(entry.packed) && !this.isCollected(entry.keyspace, entry.version!)
   }
 
   /** The key's newest version as a command or reader at `at` sees it. */

@@ -5,7 +5,7 @@
 import { assert } from '../../base/assert.ts'
 import { NEVER, type KeyspaceId } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
-import { timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
+import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
 import { copyAhead, isWrittenAhead, putAhead } from '../rows/around-batch.ts'
 import type { IndexWriter } from '../rows/index-writer.ts'
 import { encodeHistoryRow } from '../rows/history-rows.ts'
@@ -17,8 +17,13 @@ import {
   metaKey,
   versionRangesOf,
 } from '../rows/keys.ts'
-import { encodePointer, pointerBy, type Pointer } from '../rows/large-rows.ts'
-import { isOutline, omittedAbove, storedBytes } from '../rows/outlines.ts'
+import {
+  encodeHeadPointer,
+  encodeHistoryPointer,
+  pointerBy,
+  type Pointer,
+} from '../rows/large-rows.ts'
+import { encodeOutlineRow, isOutline, omittedAbove, storedBytes } from '../rows/outlines.ts'
 import { encodeHead, encodeHeadInParts } from '../rows/rows.ts'
 import type { DirtyHistory, HeadEntry } from './head-entry.ts'
 import { encodeMeta } from './meta-row.ts'
@@ -32,7 +37,6 @@ export function stageRows(
   index: IndexWriter | undefined,
 ): void {
   const { segment, shard, garbage, fieldRows } = state
-  const listsCreated = state.listedSince !== undefined
   const fields = index?.fields.isEmpty === false ? index.fields : undefined
   state.extraIndexRows.stage(batch, segment)
   const { pendingRows } = state.heads
@@ -46,7 +50,7 @@ export function stageRows(
     const supersedesNone = superseded.length === 0 || superseded.at(-1)!.successor !== head
     // An imported version ends up below the keyspace's GC point, so no reader of changes needs it.
     const isCreated = supersedesNone && entry.loadedAt !== timestampOf(head)
-    if (isCreated && listsCreated) garbage.created(entry, timestampOf(head))
+    if (isCreated) garbage.created(entry, timestampOf(head))
     garbage.headWritten(entry)
     putHistory(batch, state, entry, movePointer(batch, state, entry, superseded))
   })
@@ -80,7 +84,12 @@ function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): Packed
     batch.put(rowKey, encodeHeadInParts(version, incarnation))
     return version
   }
-  batch.put(rowKey, encodePointer(pointer))
+  batch.put(
+    rowKey,
+    state.large!.hasOutlines
+      ? encodeOutlineRow(unpackVersion(version, incarnation), pointer.bytes, incarnation)
+      : encodeHeadPointer(pointer),
+  )
   const large = largeKeyFor(rowKey, pointer.at)
   const encode = (): Buffer => encodeHead(version, incarnation)
   if (isWrittenAhead(version)) putAhead(batch, { key: large, bytes: pointer.bytes, encode })
@@ -115,7 +124,7 @@ function movePointer(
     return superseded
   }
   const supersededAt = timestampOf(oldest.successor)
-  batch.put(rowKey, encodePointer(replaced, supersededAt))
+  batch.put(rowKey, encodeHistoryPointer(replaced, supersededAt))
   garbage.superseded('pointer', entry, replaced.at, supersededAt)
   return others
 }

@@ -1,27 +1,47 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
-import { RELEASE, releaseOf } from '../../../src/base/release.ts'
-import { tableBounds } from '../../../src/shard/rows/keys.ts'
+import { RELEASE } from '../../../src/base/release.ts'
+import { metaKey, tableBounds, type TABLE } from '../../../src/shard/rows/keys.ts'
+import { hasOutline } from '../../../src/shard/rows/large-rows.ts'
+import type { Row } from '../../../src/storage/engine.ts'
+import { BEFORE } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 
 describe('large values in a cluster that is upgraded', () => {
-  it('get rows of their own only when every node can read those', async () => {
-    const withoutLargeRows = releaseOf(RELEASE.versions.slice(0, 2))
-    const cluster = await RigCluster.started({ nodes: 3, release: withoutLargeRows })
-    const largeRowsAfterPuts = async (): Promise<number> => {
+  it('get outlines, and rows of their own below 64 KiB, only when every node can read those', async () => {
+    const cluster = await RigCluster.started({
+      nodes: 3,
+      release: BEFORE,
+      settings: { initialShards: 1 },
+    })
+    const stored = (table: keyof typeof TABLE): Promise<Row[]> =>
+      cluster.waitFor(cluster.node(1).directory.engine.iterate(tableBounds(table)))
+    const written: [key: string, value: string, at: number][] = []
+    /** The format of the replica's state, and the number of outlines and of large rows. */
+    const storedAfterPuts = async (letter: string): Promise<number[]> => {
       await cluster.time.pass(60_000)
-      for (const letter of 'abc') {
-        await cluster.waitFor(cluster.client(1).put('key', letter.repeat(70_000)))
+      for (const [key, length] of [
+        ['medium', 3_000],
+        ['large', 70_000],
+      ] as const) {
+        await cluster.waitFor(cluster.client(1).put('small', letter))
         await cluster.time.pass(5_000)
+        const value = letter.repeat(length)
+        written.push([key, value, await cluster.waitFor(cluster.client(1).put(key, value))])
       }
+      await cluster.time.pass(5_000)
       const { engine } = cluster.node(1).directory
-      return (await cluster.waitFor(engine.iterate(tableBounds('large')))).length
+      const meta = await cluster.waitFor(engine.get(metaKey(cluster.shards[0]!)))
+      const outlines = (await stored('heads')).filter(({ value }) => hasOutline(value))
+      await cluster.assertEqualReplicas(cluster.shards[0]!)
+      return [meta![0]!, outlines.length, (await stored('large')).length]
     }
     for (const id of [1, 2]) await cluster.install(id, RELEASE)
-    assert.equal(await largeRowsAfterPuts(), 0)
+    assert.deepEqual(await storedAfterPuts('a'), [7, 0, 1])
     await cluster.install(3, RELEASE)
-    assert((await largeRowsAfterPuts()) >= 2, 'from the second batch on')
-    await cluster.assertEqualReplicas(cluster.node(1).shardOf('key'))
+    assert.deepEqual(await storedAfterPuts('b'), [8, 2, 3])
+    for (const [key, value, at] of written)
+      assert.equal(await cluster.waitFor(cluster.client(1).get(key, at)), value)
     cluster.assertHealthy()
   })
 })

@@ -13,9 +13,12 @@ export function releaseAt(version: number): Release {
 /** The previous release, which lacks the newest cluster version. */
 export const BEFORE = releaseAt(RELEASE.supported.newest - 1)
 
-/** The current release, with the large-value threshold lowered to `largeBytes`. */
-export function withLargeFrom(largeBytes: number): Release {
-  return releaseOf([...BEFORE.versions, { ...RELEASE.versions.at(-1)!, largeBytes }])
+/**
+ * The current release, with the large-value threshold lowered to `largeBytes`.
+ * @param hasOutlines false = head rows hold bare pointers, as at the previous cluster version
+ */
+export function withLargeFrom(largeBytes: number, hasOutlines = true): Release {
+  return releaseOf([...BEFORE.versions, { ...RELEASE.versions.at(-1)!, largeBytes, hasOutlines }])
 }
 
 /** A future release with new evaluation rules. */

@@ -69,7 +69,11 @@ export const APPLY_STEPS: MutantGroup = {
       'outline-stays-cached',
       'the outlines of unchanged heads leave the cache with their entry',
       STEPS,
-      ['shard/state/head-cache.ts', '      else this.remove(entry)\n', ''],
+      [
+        'shard/state/head-cache.ts',
+        'if (!entry.dirty) this.remove(entry)',
+        'if (!entry.dirty) continue',
+      ],
     ),
     mutant(
       'outline-is-a-merge-base',
@@ -77,9 +81,9 @@ export const APPLY_STEPS: MutantGroup = {
       STEPS,
       ['shard/machine.ts', ' || needsOmittedValue(state, batch)', ''],
     ),
-    mutant('outline-is-read', 'a read of a superseded outline waits for its batch', LIMITS, [
+    mutant('outline-is-read', 'a read of a stranded outline waits for its batch', LIMITS, [
       'shard/reads/reads.ts',
-      "      if (isOutline(cached)) return { kind: 'unwritten' }\n",
+      "        if (state.heads.hasStranded) return { kind: 'unwritten' }\n",
       '',
     ]),
     mutant(

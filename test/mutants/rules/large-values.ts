@@ -2,6 +2,8 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const ROWS = 'test/shard/rows/large-rows.test.ts'
+const STEPS = 'test/shard/apply-steps.test.ts'
+const OUTLINES = 'test/cluster/data-model/outlines.test.ts'
 const JOINED = 'test/server/store/engine/joined-engine.test.ts'
 
 export const LARGE_VALUES_GROUP: MutantGroup = {
@@ -17,10 +19,10 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     },
     {
       name: 'large-rule-changes',
-      rule: "a replica's large-value rule never changes once it is set",
+      rule: "a replica's large-value rule changes only to take up outlines",
       where: 'src/shard/machine.ts',
-      find: 'state.large ??=',
-      put: 'state.large =',
+      find: '(earlier.hasOutlines || !hasOutlines)',
+      put: 'bytes > earlier.bytes',
       caughtBy: { tests: [ROWS] },
     },
     {
@@ -35,8 +37,8 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
       name: 'value-mistaken-for-pointer',
       rule: "a client's value is never mistaken for a pointer",
       where: 'src/shard/rows/large-rows.ts',
-      find: 'start !== firstVersionOffset(key, value)',
-      put: 'false',
+      find: 'value.findIndex((byte) => byte < 0x80) + 1 === start',
+      put: 'true',
       caughtBy: { tests: [ROWS] },
     },
     {
@@ -89,11 +91,83 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     },
     {
       name: 'large-rows-before-their-version',
-      rule: 'no pointer is written until every node can read it',
+      rule: 'no outline is written until every node can read it',
       where: 'src/server/common/cluster/cluster-state.ts',
-      find: 'features.largeBytes',
-      put: 'featuresAt(this.release, Infinity).largeBytes',
+      find: 'hasOutlines = false } = features',
+      put: 'hasOutlines = false } = featuresAt(this.release, Infinity)',
       caughtBy: { tests: ['test/cluster/data-model/large-values.test.ts'] },
+    },
+    {
+      name: 'earlier-large-rule-forgotten',
+      rule: 'a head keeps the form of the rule under which it was written',
+      where: 'src/shard/rows/large-rows.ts',
+      find: ': pointerBy(rule.earlier, head)',
+      put: ': undefined',
+      caughtBy: { tests: [ROWS] },
+    },
+    {
+      name: 'sent-outline-without-large-row',
+      rule: "a follower takes a leader's outline only if its own value is in a large row",
+      where: 'src/shard/entries/stored-heads.ts',
+      find: 'isOutline(packed) && !pointerBy(',
+      put: 'false && !pointerBy(',
+      caughtBy: { tests: ['test/shard/stored-heads.test.ts'] },
+    },
+    {
+      name: 'cached-outline-not-loaded',
+      rule: 'an operation loads the value of a cached outline if it needs that',
+      where: 'src/shard/evaluation/entry-context.ts',
+      find: '    if (entry?.outline !== undefined) this.rows.expectMissing()\n',
+      put: '',
+      caughtBy: { tests: [STEPS] },
+    },
+    {
+      name: 'stale-context-needs-no-value',
+      rule: 'only a write that has read the head is evaluated on its outline',
+      where: 'src/shard/evaluation/operation-costs.ts',
+      find: 'seen.timestamp === head.timestamp && clocksEqual(seen.clock, head.clock)',
+      put: 'true',
+      caughtBy: { tests: [STEPS] },
+    },
+    {
+      name: 'outline-of-a-delta-not-stranded',
+      rule: 'no reader takes a value from a large row that the batch deletes',
+      where: 'src/shard/state/head-cache.ts',
+      find: ' || history![0]!.delta !== undefined',
+      put: '',
+      caughtBy: { tests: [STEPS] },
+    },
+    {
+      name: 'get-returns-cached-outline',
+      rule: 'a get reads the value of a cached outline',
+      where: 'src/shard/reads/reads.ts',
+      find: 'state.lacksValue(entry) &&',
+      put: 'false &&',
+      caughtBy: { tests: [OUTLINES] },
+    },
+    {
+      name: 'frozen-outline-not-looked-up',
+      rule: 'a scan or export reads the value of a superseded outline',
+      where: 'src/shard/reads/past-lookup.ts',
+      find: 'frozen === undefined || isOutline(frozen.version)',
+      put: 'frozen === undefined',
+      caughtBy: { tests: [OUTLINES] },
+    },
+    {
+      name: 'collected-outline-keeps-index-rows',
+      rule: 'the index rows of a collected head are deleted, although the sweep has only its outline',
+      where: 'src/shard/state/field-rows.ts',
+      find: "outline.value?.type !== 'json' || !index",
+      put: 'true || !index',
+      caughtBy: { tests: [OUTLINES] },
+    },
+    {
+      name: 'receipt-becomes-outline',
+      rule: 'a receipt is always fetched with its value',
+      where: 'src/shard/reads/row-fetch.ts',
+      find: "    if (isCompanion(keyspace)) need = 'value'\n",
+      put: '',
+      caughtBy: { tests: ['test/shard/receipts.test.ts'] },
     },
   ],
 }

@@ -247,11 +247,9 @@ export const STORAGE: MutantGroup = {
       name: 'fill-over-a-newer-head',
       rule: 'a cache fill never replaces a head that apply has written',
       where: 'src/shard/state/head-cache.ts',
-      find: `      if (pin) this.pin(present)
-      return`,
+      find: '      if (pin) this.pin(present)\n',
       put: `      if (pin) this.pin(present)
-      if (version !== undefined) present.setHead(version, false)
-      return`,
+      if (version !== undefined) present.setHead(version, false)\n`,
       caughtBy: { tests: ['test/shard/state/head-cache.test.ts'] },
     },
   ],

@@ -8,7 +8,7 @@ import type { Command } from '../../../src/shard/messages/command.ts'
 import type { ChangesFilter, ChangesPosition } from '../../../src/shard/reads/changes.ts'
 import { isHeadKey, TABLE } from '../../../src/shard/rows/keys.ts'
 import { decodeGarbageList } from '../../../src/shard/state/garbage-lists.ts'
-import { decodeMeta, encodeMeta } from '../../../src/shard/state/meta-row.ts'
+import { decodeMeta } from '../../../src/shard/state/meta-row.ts'
 import { metaUnder } from '../../../src/shard/snapshot.ts'
 import type { EngineSnapshot, Row } from '../../../src/storage/engine.ts'
 import {
@@ -19,6 +19,7 @@ import {
   plain,
   prepare,
   prepareTimestampOf,
+  outlined,
   put,
   remove,
   SECOND,
@@ -43,12 +44,6 @@ let sequence = 0
 const id = () => operationId(++sequence, T0 + 100_000 * SECOND)
 const putting = (key: string, value = 'v', parts = {}): Command =>
   write(id(), put(key, value, parts), sequence)
-
-function listingShard(): TestShard {
-  const shard = new TestShard()
-  shard.machine.garbage.listAllChanges()
-  return shard
-}
 
 /** Stores keys in batches, as the write-behind would. */
 function load(shard: TestShard, count: number, parts = {}): void {
@@ -143,41 +138,36 @@ describe('a catch-up search', () => {
     ['keys with a TTL', { expiry: timestamp(T0 + 86_400 * SECOND) }],
   ] as const) {
     it(`examines at most twice as many entries for 100 changes among ten times as many ${kind}`, async () => {
-      const few = await hundredChanges(listingShard(), 1_000, parts)
-      const many = await hundredChanges(listingShard(), 10_000, parts)
+      const few = await hundredChanges(new TestShard(), 1_000, parts)
+      const many = await hundredChanges(new TestShard(), 10_000, parts)
       assert.ok(many.examined <= 2 * few.examined, `${few.examined}, then ${many.examined}`)
       assert.ok(many.examined <= 400, `${many.examined} entries for 100 changes`)
     })
   }
 
-  it('scans every head while created keys are not listed', async () => {
-    const search = await hundredChanges(new TestShard(), 1_000)
-    assert.ok(search.scannedHeads >= 1_000, `${search.scannedHeads} heads`)
-  })
-
-  it('scans for times before the listing began, and uses the lists for later ones', async () => {
+  it('scans for times before lists were lost, and uses the lists for later ones', async () => {
     const shard = new TestShard()
     shard.one(putting('old'))
     shard.replica.flush()
     const between = shard.machine.lastTimestamp
-    shard.machine.garbage.listAllChanges()
+    shard.machine.garbage.listsLost()
     shard.one(putting('new'))
     shard.restart()
-    shard.machine.garbage.listAllChanges()
-    assert.deepEqual((await new Search(shard, 1).rest()).found.sort(), ['new=v', 'old=v'])
+    const all = await new Search(shard, 1).rest()
+    assert.deepEqual([all.found.sort(), all.scannedHeads], [['new=v', 'old=v'], 2])
     const { found, scannedHeads } = await new Search(shard, between).rest()
     assert.deepEqual({ found, scannedHeads }, { found: ['new=v'], scannedHeads: 0 })
   })
 
   it('finds more changed keys than it holds at once, each once', async () => {
-    const shard = listingShard()
+    const shard = new TestShard()
     load(shard, 9_000)
     const { found, scannedHeads } = await new Search(shard, 1).rest(2 ** 18)
     assert.deepEqual([found.length, new Set(found).size, scannedHeads], [9_000, 9_000, 0])
   })
 
   it('scans instead when the lists are much longer than the keyspace', async () => {
-    const shard = listingShard()
+    const shard = new TestShard()
     for (let round = 0; round < 90; round++) load(shard, 100)
     const filter = { ...ALL, start: 'key-7' as Key, end: 'key-70' as Key }
     const { found, scannedHeads } = await new Search(shard, 1, filter).rest()
@@ -185,7 +175,7 @@ describe('a catch-up search', () => {
   })
 
   it('reads only the first page of a large partition, and then the lists', async () => {
-    const shard = listingShard()
+    const shard = new TestShard()
     load(shard, 5_000, { keyspace: ORDERED })
     const since = shard.machine.lastTimestamp
     for (const key of ['a', 'z']) shard.one(putting(key, 'v', { keyspace: ORDERED }))
@@ -197,7 +187,7 @@ describe('a catch-up search', () => {
   })
 
   it('finds a transaction that commits between two pages at an earlier timestamp', async () => {
-    const shard = listingShard()
+    const shard = new TestShard()
     const transaction = id()
     const late = Array.from({ length: 8 }, (_, i) => put(`late-${i}`, 'v'))
     const at = prepareTimestampOf(shard.one(prepare(transaction, late)))
@@ -212,7 +202,7 @@ describe('a catch-up search', () => {
   })
 
   it('finds a key whose tombstone was collected before the batch that recreates it', async () => {
-    const shard = listingShard()
+    const shard = new TestShard()
     shard.one(putting('a', '1'))
     shard.one(write(id(), remove('a')))
     shard.collect()
@@ -223,7 +213,7 @@ describe('a catch-up search', () => {
   })
 
   it('scans in a right-hand shard that has not copied its lists', async () => {
-    const shard = listingShard()
+    const shard = new TestShard()
     load(shard, 40)
     shard.one(split(shard.machine, 2 ** 31))
     const child = new TestShard()
@@ -235,24 +225,18 @@ describe('a catch-up search', () => {
     }
     assert.equal(counts[0]! + counts[1]!, 40)
     const sent = decodeMeta(metaUnder(child.machine.metaBytes(), child.machine.segment))
-    assert.equal(sent.listedSince, undefined, 'nor does a snapshot of it claim to have them')
-  })
-
-  it('is stored in a meta row that older releases read until created keys are listed', () => {
-    const { machine } = new TestShard()
-    machine.storeLargeFrom(100)
-    assert.equal(machine.metaBytes()[0], 6)
-    machine.garbage.listAllChanges()
-    const meta = decodeMeta(machine.metaBytes())
-    assert.deepEqual([machine.metaBytes()[0], meta.listedSince, meta.large?.bytes], [7, 0, 100])
-    assert.equal(decodeMeta(encodeMeta({ ...meta, large: undefined })).large, undefined)
+    assert.equal(
+      sent.listedSince,
+      sent.lastTimestamp,
+      'nor does a snapshot of it claim to have them',
+    )
   })
 
   it('finds exactly the written versions, whenever batches, sweeps and restarts happen', async () => {
     for (let seed = 1; seed <= 16; seed++) {
       const random = new SeededRandom(seed)
-      const shard = listingShard()
-      if (seed % 2 === 0) shard.machine.storeLargeFrom(8)
+      const shard = new TestShard()
+      if (seed % 2 === 0) shard.machine.storeLargeAs(outlined(8))
       const written: { at: number; key: string; text: string }[] = []
       const step = (): void => {
         const key = `k${random.integer(0, 25)}`

@@ -227,7 +227,7 @@ class MemoryGate {
   }
 }
 
-class MemoryReader implements EngineReader {
+export class MemoryReader implements EngineReader {
   protected readonly rows: SortedRows
   protected readonly gate: MemoryGate
 

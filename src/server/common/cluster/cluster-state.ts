@@ -178,11 +178,12 @@ export class ClusterState implements RequestContext {
 
   private settingsWith(keyspaces: ShardSettings['keyspaces']): ShardSettings {
     const features = featuresAt(this.release, this.view.clusterVersion.number)
+    const { largeBytes, hasOutlines = false } = features
     return {
       // A shard would apply `keyBytes` to deletes and reads too, so only gateways enforce it.
       limits: { ...this.limits, keyBytes: KEY_BYTES_MAX },
       evaluationVersion: features.evaluation,
-      largeBytes: features.largeBytes,
+      large: largeBytes === undefined ? undefined : { bytes: largeBytes, hasOutlines },
       isMigrating: this.isMigrating,
       reservationMaxMs: this.view.settings.reservationMaxMs,
       keyspaces,

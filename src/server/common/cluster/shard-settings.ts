@@ -5,6 +5,7 @@
  */
 import type { KeyspaceId } from '../../../base/ids.ts'
 import type { KeyspaceRules, Limits } from '../../../shard/messages/command.ts'
+import type { LargeFormat } from '../../../shard/rows/large-rows.ts'
 import { droppedMessage } from '../../../shard/evaluation/entry-context.ts'
 import { rejected, type CallRejection } from '../calls/calls.ts'
 
@@ -14,11 +15,8 @@ export interface ShardSettings {
   readonly limits: Limits
   /** The newest version of the command evaluation rules that every node supports. */
   readonly evaluationVersion: number
-  /**
-   * Size in bytes from which a value is stored in a separate row; undefined while some node cannot
-   * read such rows.
-   */
-  readonly largeBytes?: number | undefined
+  /** The newest format of large values that every node can read; undefined = none. */
+  readonly large?: LargeFormat | undefined
   /** How long a transaction can keep a key reserved, in milliseconds. */
   readonly reservationMaxMs: number
   /** Rules of every keyspace, by id. */

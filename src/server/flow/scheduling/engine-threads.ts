@@ -90,8 +90,8 @@ class ScheduledReader implements EngineReader {
 
   readonly get: EngineReader['get'] = async (key) => (await this.multiGet([key]))[0]
 
-  readonly multiGet: EngineReader['multiGet'] = (keys, maxBytes) =>
-    this.call(keys.length, () => this.reader.multiGet(keys, maxBytes), costOfValues)
+  readonly multiGet: EngineReader['multiGet'] = (keys, maxBytes, needsValue) =>
+    this.call(keys.length, () => this.reader.multiGet(keys, maxBytes, needsValue), costOfValues)
 
   readonly iterate: EngineReader['iterate'] = (range) =>
     this.call(1, () => this.reader.iterate(range), costOfRows)

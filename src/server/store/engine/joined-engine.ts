@@ -2,7 +2,7 @@
  * A wrapper of the storage engine that resolves large values on read. A large value is stored in a
  * row of its own, and its version's row holds a pointer to it (shard/rows/large-rows.ts). Readers
  * of this wrapper get the two joined. Rows without a pointer need no second read, and neither do
- * rows whose values a scan does not need.
+ * rows whose values the caller does not need.
  *
  * A large row is immutable, but it may be deleted between the two reads. Both reads are then
  * repeated in an engine snapshot. If the row is missing there too, the engine is corrupt: the
@@ -13,11 +13,12 @@
  */
 import { isDelta, rebuiltBytes } from '../../../shard/rows/delta-rows.ts'
 import { isHistoryKey } from '../../../shard/rows/keys.ts'
-import { joined, targetOf } from '../../../shard/rows/large-rows.ts'
+import { joined, targetBytes, targetOf } from '../../../shard/rows/large-rows.ts'
 import {
   rowBytes,
   type Engine,
   type EngineReader,
+  type NeedsValue,
   type Row,
   type ScanRange,
 } from '../../../storage/engine.ts'
@@ -57,26 +58,31 @@ function joinedReader(
   async function multiGet(
     keys: readonly Buffer[],
     maxBytes?: number,
+    needsValue?: NeedsValue,
   ): Promise<(Buffer | undefined)[]> {
     const values = await reader.multiGet(keys)
     if (!values.some((value, i) => value && isIndirect(keys[i]!, value))) return values
-    if (maxBytes !== undefined) values.length = fittingValues(keys, values, maxBytes)
-    const rows = values.map((value, i) => value && { key: keys[i]!, value })
+    const rows = values.map((value, i) => {
+      const row = value && { key: keys[i]!, value }
+      return row && isNeeded(row, needsValue) ? row : undefined
+    })
+    if (maxBytes !== undefined) rows.length = values.length = fittingValues(rows, values, maxBytes)
     const isComplete = await resolve(reader, rows, values)
     return isComplete || retryInSnapshot === undefined
       ? values
-      : retryInSnapshot((frozen) => frozen.multiGet(keys, maxBytes))
+      : retryInSnapshot((frozen) => frozen.multiGet(keys, maxBytes, needsValue))
   }
 
   async function iterate(range: ScanRange): Promise<Row[]> {
     const stored = await reader.iterate(range)
-    if (!stored.some((row) => isNeeded(row, range))) return stored
+    const { needsValue } = range
+    if (!stored.some((row) => isNeeded(row, needsValue))) return stored
     const page: Row[] = []
     // A row that stays unresolved is smaller than expected, and more rows must fill the page.
     for (let room = range.maxBytes ?? Infinity; room > 0 && page.length < stored.length;) {
-      const rows = firstRows(stored.slice(page.length), room, range)
+      const rows = firstRows(stored.slice(page.length), room, needsValue)
       const values = rows.map(({ value }) => value)
-      const needed = rows.map((row) => (isNeeded(row, range) ? row : undefined))
+      const needed = rows.map((row) => (isNeeded(row, needsValue) ? row : undefined))
       const isComplete = await resolve(reader, needed, values)
       if (!isComplete && retryInSnapshot !== undefined)
         return retryInSnapshot((frozen) => frozen.iterate(range))
@@ -97,10 +103,10 @@ function isDeltaRow(key: Buffer, value: Buffer): boolean {
 
 /** Whether the row is a pointer or a delta. */
 function isIndirect(key: Buffer, value: Buffer): boolean {
-  return targetOf(key, value) !== undefined || isDeltaRow(key, value)
+  return targetBytes(key, value) !== undefined || isDeltaRow(key, value)
 }
 
-function isNeeded({ key, value }: Row, { needsValue }: ScanRange): boolean {
+function isNeeded({ key, value }: Row, needsValue: NeedsValue | undefined): boolean {
   return isIndirect(key, value) && (needsValue?.(key, value) ?? true)
 }
 
@@ -137,7 +143,7 @@ async function join(
   const found = await reader.multiGet(wanted.map(({ key }) => key))
   wanted.forEach(({ index }, i) => {
     const large = found[i]
-    if (large !== undefined) values[index] = joined(values[index]!, large)
+    if (large !== undefined) values[index] = joined(rows[index]!, large)
   })
   return !found.includes(undefined)
 }
@@ -157,30 +163,30 @@ function chainSource(reader: EngineReader): ChainSource {
  * The rows up to and including the one that reaches `maxBytes`. A row that will be resolved counts
  * with the size of its value.
  */
-function firstRows(rows: Row[], maxBytes: number, range: ScanRange): Row[] {
+function firstRows(rows: Row[], maxBytes: number, needsValue: NeedsValue | undefined): Row[] {
   let bytes = 0
   const last = rows.findIndex((row) => {
-    bytes += isNeeded(row, range) ? resolvedBytes(row) : rowBytes(row)
+    bytes += isNeeded(row, needsValue) ? resolvedBytes(row) : rowBytes(row)
     return bytes >= maxBytes
   })
   return last < 0 ? rows : rows.slice(0, last + 1)
 }
 
-/** Like `firstRows`, for the values of `keys`. Returns their number. */
+/** Like `firstRows`, for values, of which those of `needed` will be resolved. Returns their number. */
 function fittingValues(
-  keys: readonly Buffer[],
+  needed: readonly (Row | undefined)[],
   values: readonly (Buffer | undefined)[],
   maxBytes: number,
 ): number {
   let bytes = 0
   const last = values.findIndex((value, i) => {
-    const key = keys[i]!
-    if (value) bytes += isIndirect(key, value) ? resolvedBytes({ key, value }) : value.length
+    const row = needed[i]
+    bytes += row === undefined ? (value?.length ?? 0) : resolvedBytes(row)
     return bytes >= maxBytes
   })
   return last < 0 ? values.length : last + 1
 }
 
 function resolvedBytes({ key, value }: Row): number {
-  return targetOf(key, value)?.bytes ?? rebuiltBytes(value)
+  return targetBytes(key, value) ?? rebuiltBytes(value)
 }

@@ -11,6 +11,8 @@ import type { WriteBatch } from '../../../storage/write-batch.ts'
 
 /** Rows that must be read from the engine before an entry can continue. */
 export interface PendingRows extends WantedRows {
+  /** See `NeedsValue`. It is called with items of `keys`. By default all values are needed. */
+  needsValue?(key: Buffer, stored: Buffer): boolean
   /** Supplies the results for the first `keys` and the first `ranges`, and removes those. */
   fill(values: readonly (Buffer | undefined)[], ranges: readonly (readonly Row[])[]): void
 }

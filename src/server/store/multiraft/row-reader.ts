@@ -8,7 +8,7 @@
  */
 import { slicesOf } from '../../../base/iterators.ts'
 import type { ApplyLimits } from '../../../shard/evaluation/apply-limits.ts'
-import { KEYS_PER_READ_BATCH, type Engine } from '../../../storage/engine.ts'
+import { KEYS_PER_READ_BATCH, type Engine, type NeedsValue } from '../../../storage/engine.ts'
 import { RowSlices, type Slice } from '../../../storage/row-slices.ts'
 import type { PendingRows } from './replicated-state.ts'
 
@@ -94,7 +94,10 @@ export class RowReader {
       Promise.all(slice.ranges.map((range) => this.engine.iterate(range))),
     )
     const keysPerJob = Math.max(KEYS_PER_READ_BATCH, Math.ceil(keys.length / JOBS_MAX))
-    const jobs = slicesOf(keys, keysPerJob).map((some) => this.engine.multiGet(some, sliceBytes))
+    const needsValue = needsValueOf(parts)
+    const jobs = slicesOf(keys, keysPerJob).map((some) =>
+      this.engine.multiGet(some, sliceBytes, needsValue),
+    )
     // Awaited together, so that the first failure is reported and no rejection goes unhandled.
     const [results, found] = await Promise.all([Promise.all(jobs), Promise.all(ranges)])
     let position = 0
@@ -112,5 +115,18 @@ export class RowReader {
       request.rows.fill(values, found[i]!)
     })
     this.options.loaded(bytes)
+  }
+}
+
+/** Asks the request that a key belongs to. Most reads meet no pointer, and never ask. */
+function needsValueOf(parts: readonly Part[]): NeedsValue {
+  let owners: Map<Buffer, PendingRows> | undefined
+  return (key, stored) => {
+    owners ??= new Map(
+      parts.flatMap(({ request, slice }) =>
+        slice.keys.map((each) => [each, request.rows] as const),
+      ),
+    )
+    return owners.get(key)!.needsValue?.(key, stored) ?? true
   }
 }

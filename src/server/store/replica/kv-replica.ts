@@ -503,9 +503,8 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   }
 
   stage(sequence: number, batch: WriteBatch): void {
-    const { largeBytes } = this.environment.conditions.settings
-    if (largeBytes !== undefined) this.machine.storeLargeFrom(largeBytes)
-    this.machine.garbage.listAllChanges()
+    const { large } = this.environment.conditions.settings
+    if (large !== undefined) this.machine.storeLargeAs(large)
     const { keyIndex } = this.environment
     this.machine.stage(sequence, batch, keyIndex)
     for (const child of this.unstagedChildren.splice(0)) child.stage(sequence, batch, keyIndex)

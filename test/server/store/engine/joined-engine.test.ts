@@ -4,7 +4,7 @@ import { MalformedBytes } from '../../../../src/base/bytes.ts'
 import { keyOfText, keyspaceId, segment, timestamp } from '../../../../src/base/ids.ts'
 import { joinedEngine } from '../../../../src/server/store/engine/joined-engine.ts'
 import { headKey, largeKeyFor, tableBounds } from '../../../../src/shard/rows/keys.ts'
-import { encodePointer } from '../../../../src/shard/rows/large-rows.ts'
+import { encodeHeadPointer } from '../../../../src/shard/rows/large-rows.ts'
 import { decodeHead } from '../../../../src/shard/rows/rows.ts'
 import { scanPages, type Engine, type Row } from '../../../../src/storage/engine.ts'
 import { openRocksEngine } from '../../../../src/storage/rocks-engine.ts'
@@ -23,7 +23,7 @@ const valueAt = (at: number): Buffer => Buffer.alloc(BYTES + 9, at)
 
 function pointing(name: string, at: number): WriteBatch {
   return new WriteBatch()
-    .put(keyOf(name), encodePointer({ at: timestamp(at), bytes: BYTES }))
+    .put(keyOf(name), encodeHeadPointer({ at: timestamp(at), bytes: BYTES }))
     .put(largeKeyFor(keyOf(name), timestamp(at)), valueAt(at))
 }
 

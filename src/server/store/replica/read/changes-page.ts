@@ -120,7 +120,12 @@ async function* readListed(
 function bySeek(plan: ChangesPlan, snapshot: EngineReader, changed: ChangedKey): Found {
   const versions = async (): Promise<KeyVersions> => {
     const [around, above] = plan.historyOf(changed)
-    const rows = await Promise.all([snapshot.iterate(around), snapshot.iterate(above)])
+    const large = plan.largeKeyOf(changed)
+    const rows = await Promise.all([
+      snapshot.iterate(around),
+      snapshot.iterate(above),
+      large && snapshot.multiGet([large]).then(([row]) => row),
+    ])
     return plan.versionsOf(changed, ...rows)
   }
   return { changed, versions }

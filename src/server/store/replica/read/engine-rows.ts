@@ -6,7 +6,7 @@ import { slicesOf } from '../../../../base/iterators.ts'
 import type { ApplyLimits } from '../../../../shard/evaluation/apply-limits.ts'
 import type { RowFetch } from '../../../../shard/reads/row-fetch.ts'
 import { HISTORY_ROW_BYTES } from '../../../../shard/rows/history-rows.ts'
-import { targetOf } from '../../../../shard/rows/large-rows.ts'
+import { targetBytes } from '../../../../shard/rows/large-rows.ts'
 import type { EngineReader, Row } from '../../../../storage/engine.ts'
 import { RowSlices } from '../../../../storage/row-slices.ts'
 
@@ -67,7 +67,7 @@ export async function loadRows(
 export async function storedSize(engine: EngineReader, headKey: Buffer): Promise<number> {
   const lt = Buffer.concat([headKey, Buffer.of(0)])
   const [row] = await engine.iterate({ gte: headKey, lt, limit: 1, needsValue: () => false })
-  return row === undefined ? 0 : (targetOf(row.key, row.value)?.bytes ?? row.value.length)
+  return row === undefined ? 0 : (targetBytes(row.key, row.value) ?? row.value.length)
 }
 
 /**
@@ -85,7 +85,9 @@ export async function loadInSlices(
     const { keys, ranges, bytes } = slices.next(sliceBytes)
     if (!mayContinue(bytes)) return 'stopped'
     const [values, pages] = await Promise.all([
-      keys.length === 0 ? [] : engine.multiGet(keys, sliceBytes),
+      keys.length === 0
+        ? []
+        : engine.multiGet(keys, sliceBytes, (key, stored) => fetch.needsValue(key, stored)),
       Promise.all(ranges.map((range) => engine.iterate(range))),
     ])
     slices.observe(values, pages)

@@ -72,8 +72,8 @@ export function* rowsIn(ranges: readonly ScanRange[]): EngineReads<readonly Row[
   return yield ranges
 }
 
-async function rowsOf(snapshot: EngineReader, request: EngineRequest): Promise<Row[][]> {
+export async function rowsOf(snapshot: EngineReader, request: EngineRequest): Promise<Row[][]> {
   if ('length' in request) return Promise.all(request.map((range) => snapshot.iterate(range)))
-  const values = await snapshot.multiGet(request.keys, request.maxBytes)
+  const values = await snapshot.multiGet(request.keys, request.maxBytes, request.needsValue)
   return values.map((value, at) => (value === undefined ? [] : [{ key: request.keys[at]!, value }]))
 }
