@@ -16,6 +16,8 @@ const SOLD = Array.from({ length: 8 }, (_, at) => `sold:${at}`)
 const FILLER_KEYS = 200
 /** Above the size from which a value gets a row of its own. */
 const LARGE_BYTES = 100_000
+/** Values that get rows of their own from format 15 on, by key. */
+const MEDIUM_BYTES = { 'medium-small': 2_100, medium: 16_000, 'medium-large': 60_000 }
 const KEYS_WITH_HISTORY = ['doc', 'counter', 'list', 'deleted', 'large', 'expiring']
 /** Their keys, and their numbers of elements. */
 const LONG_LISTS = { 'long-list': 5, 'large-list': 70 }
@@ -207,6 +209,18 @@ export async function writeReceipts(kv: Sdk.RingKvClient): Promise<void> {
   await kv.put('sold:exports', exports)
 }
 
+/** From format 15 on: outlines of each type, with an expiry and a clock, and their predecessors. */
+export async function writeOutlines(kv: Sdk.RingKvClient): Promise<void> {
+  for (const [key, bytes] of Object.entries(MEDIUM_BYTES)) await kv.put(key, 'm'.repeat(bytes))
+  // The first versions reach the engine as heads.
+  await setTimeout(5_000)
+  const { context, timestamp } = await kv.read('medium')
+  const edit = { actor: 'tablet', context, ownDots: [timestamp + 1] }
+  await kv.put('medium', Buffer.alloc(MEDIUM_BYTES.medium, 7), edit)
+  await kv.put('medium-small', 'é'.repeat(MEDIUM_BYTES['medium-small']), { ttlMs: 30 * DAY_MS })
+  await kv.put('medium-large', { text: 'n'.repeat(MEDIUM_BYTES['medium-large']) })
+}
+
 /** Commits those exports again. Only the receipts keep their edits from counting twice. */
 export async function assertReceipts(
   kv: Sdk.RingKvClient,
@@ -272,7 +286,12 @@ export async function readContents(kv: Sdk.RingKvClient, kvctl: Kvctl): Promise<
   }
   const present = (keys: string[]) =>
     keys.filter((key) => rows.default!.some((row) => row.key === key))
-  const later = present([...Object.keys(LONG_LISTS), ...DOCUMENTS, 'ticket'])
+  const later = present([
+    ...Object.keys(LONG_LISTS),
+    ...DOCUMENTS,
+    'ticket',
+    ...Object.keys(MEDIUM_BYTES),
+  ])
   const history = await Promise.all([...KEYS_WITH_HISTORY, ...later].map((key) => kv.history(key)))
   const conflicts = await Promise.all(
     ['counter', 'doc', ...present(['cart'])].map((key) => kv.conflicts(key)),

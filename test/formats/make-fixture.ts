@@ -24,6 +24,7 @@ import {
   writeLateEdits,
   writeListDeltas,
   writeOfflineEdits,
+  writeOutlines,
   writeReceipts,
   writeRestoredKeyspace,
   type Kvctl,
@@ -120,6 +121,7 @@ async function makeEnding(ending: Ending): Promise<void> {
   if (format >= 13) await writeDeletions(kv)
   if (format >= 14) await writeAndClose(await sdk.RingKv.connect(ADDRESSES))
   if (format >= 15) await writeReceipts(kv)
+  if (format >= 15) await writeOutlines(kv)
   if (format >= 6) await writeRestoredKeyspace(kvctl, join(work, `repository-${ending}`))
   if (format >= 10) {
     await writePlaces(kv)
