@@ -1,7 +1,6 @@
 /**
  * What a node measures of itself: disk latency, round trips, event loop lag and CPU load. Each is
  * measured here once, and the rules that act on it have only their thresholds.
- * docs/internals/overload.md "Signals" lists them.
  */
 import type { Clock } from '../../../base/clock.ts'
 import type { Meters } from '../../../metrics/meters.ts'
