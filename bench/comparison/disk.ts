@@ -2,7 +2,8 @@
  * Compares RingKV with etcd when the data is larger than the memory. The three
  * servers of each store start in one cgroup, which limits their memory and page cache together.
  *
- * Requires root, the `memory` controller of cgroups v1 or v2, and etcd 3.5 or newer on the PATH.
+ * Requires etcd 3.5 or newer on the PATH, and without `--page-cache` also root and the `memory`
+ * controller of cgroups v1 or v2.
  */
 import { execFileSync } from 'node:child_process'
 import { ETCD_NEEDED, installedEtcd } from './compare/etcd-cluster.ts'
@@ -23,15 +24,19 @@ const flags = parseFlags('disk', {
   keys: [340_000, 'keys to load'],
   valueBytes: [3_000, 'size of each value'],
   mib: [512, 'memory and page cache per server'],
+  pageCache: [false, 'do not limit the page cache, so that only the caches of the stores miss'],
   rounds: [4, 'runs per store and workload'],
   seconds: [5, 'measured duration of each run'],
   against: ['', 'another built checkout to compare with; without --publish, instead of etcd'],
   publish: [false, 'write the table into docs/performance.md'],
 })
 const needsEtcd = flags.publish || flags.against === ''
+if (flags.publish && flags.pageCache) refuse('--publish needs a limited page cache')
 if (needsEtcd && installedEtcd() === undefined) refuse(ETCD_NEEDED)
 
 const MIB = 2 ** 20
+/** A large value takes a second lookup, which is the price of puts that do not read it. */
+const UNCACHED_GETS_MIN = 0.75
 const WARM_UP_MS = 10_000
 const { keys, valueBytes } = flags
 const PUTS: Measure = { workload: 'put', inFlight: 256, keys, valueBytes, partitioned: true }
@@ -61,10 +66,11 @@ async function prepare(system: LoadableSystem): Promise<void> {
   await settled(system.pids)
   let group: Cgroup | undefined
   await system.restart(() => {
+    if (flags.pageCache) return
     evictFromPageCache(system.directory)
     group = Cgroup.limitMemory(process.pid, 3 * flags.mib * MIB)
   })
-  group!.release(process.pid)
+  group?.release(process.pid)
   for (const measure of [PUTS, GETS]) await runBlock(system, measure, WARM_UP_MS, 0)
   await settled(system.pids)
 }
@@ -118,7 +124,7 @@ try {
   }
   const measured = new Map<Measure, Turn[][]>()
   for (const measure of [PUTS, GETS]) measured.set(measure, await measureAll(systems, measure))
-  const size = `${shown(Math.round((keys * valueBytes) / MIB))} MiB of values in ${flags.mib} MiB`
+  const size = `${shown(Math.round((keys * valueBytes) / MIB))} MiB of values in ${flags.mib} MiB${flags.pageCache ? ' and the page cache' : ''}`
   const titles = ['ops/s', 'ratio', 'p99 ms', 'server CPU µs/op', 'KiB read from disk per op']
   for (const [at, { name, version }] of [...systems.entries()].slice(1)) {
     const about = conditions(
@@ -134,7 +140,12 @@ try {
   }
   const requirements = [...measured].map(([{ workload }, turns]): Target => {
     const ratio = median(ratios(turns[0]!, turns.at(-1)!, ({ rate }) => rate))
-    return [`${workload}: rate / the other build's`, ratio, '≥', NO_WORSE]
+    return [
+      `${workload}: rate / the other build's`,
+      ratio,
+      '≥',
+      workload === 'get' ? UNCACHED_GETS_MIN : NO_WORSE,
+    ]
   })
   if (flags.against !== '') checkTargets({ requirements })
 } finally {
