@@ -396,7 +396,7 @@ function contextOf(
 ): Context | 'none' | 'invalid' {
   if (context.length === 0) return 'none'
   const decoded = decodeContext(keyspace, key, context)
-  // Replicas of earlier releases cannot decode the context of a missing key.
+  // Under the rules of an old entry, these contexts do not decode.
   if (decoded?.isAbsent && !hasAbsentContexts) return 'invalid'
   if (decoded?.isUnseen && !hasUnseenContexts) return 'invalid'
   return decoded ?? 'invalid'

@@ -14,7 +14,7 @@
  * again. Otherwise an overwritten value would stay listed until an expiry that no longer matters.
  *
  * The lists are also the index of the change feed (reads/listed-keys.ts). A history entry reveals
- * that its key changed. From cluster version 6 on, a head that superseded nothing is listed too, as
+ * that its key changed. A head that superseded nothing is listed too, as
  * `created`, so that every version has an entry in a list that is due at or above its timestamp.
  *
  * Lists are local to a replica, and their grouping depends on when it wrote its batches. Taken

@@ -254,7 +254,7 @@ export class OutcomeTable {
   forget(id: OperationId, shardTime: Timestamp): void {
     const record = this.clients.get(id.client)?.records.get(id.sequence)
     if (record?.outcome.kind !== 'committed' || record.forgotten) return
-    // The record is that of a later use of the id. Older releases write no hash, and ignore this.
+    // The record is that of a later use of the id. One without a hash is not checked.
     if (record.outcome.requestHash !== undefined && record.expiry > id.expiry) return
     record.forgotten = true
     this.unforgotten.delete(record)
