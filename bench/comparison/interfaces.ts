@@ -8,7 +8,7 @@ import { ETCD_NEEDED, installedEtcd } from './compare/etcd-cluster.ts'
 import { inTurns } from './compare/measure.ts'
 import { startEtcdStore } from './interfaces/etcd.ts'
 import { startRingKvStore } from './interfaces/ringkv.ts'
-import { ROWS, titleOf, type Row } from './interfaces/rows.ts'
+import { LARGE, ROWS, titleOf, type Row } from './interfaces/rows.ts'
 import type { Store, Turn } from './interfaces/store.ts'
 import { parseFlags, refuse } from '../lib/flags.ts'
 import { cpuSeconds } from '../lib/process-usage.ts'
@@ -19,7 +19,7 @@ import { Pages } from '../publish/pages.ts'
 import { conditions } from '../publish/settings.ts'
 
 const { rounds, warmUp, only, against, publish } = parseFlags('interfaces', {
-  rounds: [4, 'turns per store and row'],
+  rounds: [3, 'turns per store and row'],
   warmUp: [3, 'seconds of each row that warm up the nodes'],
   only: [[''], 'prefixes of rows, such as kvctl or "gRPC get"'],
   against: ['', 'another built checkout to compare with, instead of etcd'],
@@ -113,7 +113,9 @@ try {
   for (const { system } of stores) await system.stop()
 }
 
-/** Writes slow down etcd's later reads, and large ones leave the disk busy. */
+/** Writes slow down etcd's later reads, and imports and large values leave work behind. */
 function stageOf({ writes, data }: Row): number {
-  return writes ? (data?.valueBytes ?? 1) : 0
+  if (!writes) return 0
+  if (data === undefined) return 2
+  return data === LARGE ? 3 : 1
 }

@@ -22,7 +22,7 @@ export interface Row {
 const FEW = new Data('few:', 100, 256)
 const SMALL = new Data('small:', 10_000, 256)
 const MANY = new Data('many:', 100_000, 256)
-const LARGE = new Data('large:', 32, 1_000_000)
+export const LARGE = new Data('large:', 32, 1_000_000)
 const FILES = [new Data('row:', 1000, 256), new Data('row:', 50_000, 256)]
 const COMMANDS = 4
 
