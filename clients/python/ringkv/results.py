@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, fields
 from typing import Any, TypeVar
 
 from .errors import RingKvError
-from .values import Json, Key, ValueType, camel_case, decode_result, decode_value
+from .values import Json, Key, ValueType, camel_case, decode_result, decode_value, typed_context
 
 T = TypeVar("T")
 _SIDES = ("base", "theirs", "mine", "merged")
@@ -106,7 +106,19 @@ def error_of(problem: Json) -> RingKvError:
 
 
 def row_of(row: Json) -> Row:
-    return _build(Row, {"context": "", **decode_result(row)})
+    member = row.get
+    value, kind = decode_value(member("value"))
+    return Row(
+        decode_value(row["key"])[0],
+        value,
+        kind,
+        typed_context(member("context", ""), value, kind),
+        member("timestamp"),
+        member("expiry"),
+        member("author"),
+        member("clock"),
+        member("clockDropped"),
+    )
 
 
 def conflict_of(conflict: Json) -> Conflict:

@@ -56,6 +56,8 @@ def encode_value(value: Any, wanted: ValueType | None, context: str | None = Non
 
 def decode_value(notation: Any) -> tuple[Any, ValueType | None]:
     """Plain data and its type. Both are None if there is no value."""
+    if isinstance(notation, str):
+        return notation, "string"
     if notation is None:
         return None, None
     if isinstance(notation, dict) and "json" in notation:
@@ -71,6 +73,11 @@ def notation_of(media_type: str, body: bytes) -> Any:
     if media_type == "text/plain":
         return body.decode()
     return {"json": parse(body)} if media_type == "application/json" else parse(body)
+
+
+def typed_context(context: str, value: Any, kind: ValueType | None) -> str:
+    needs_suffix = context and kind == "json" and not isinstance(value, dict)
+    return context + _DOCUMENT_SUFFIX if needs_suffix else context
 
 
 def bare_context(context: str) -> str:
@@ -104,8 +111,8 @@ def decode_result(result: Json, sent: Any = None) -> Json:
     value, kind = decode_value(result.get("value", sent))
     if "value" in result:
         decoded.update(value=value, type=kind)
-    if result.get("context") and kind == "json" and not isinstance(value, dict):
-        decoded["context"] += _DOCUMENT_SUFFIX
+    if "context" in result:
+        decoded["context"] = typed_context(result["context"], value, kind)
     if "stored" in result:
         decoded["stored"] = decode_result(result["stored"])
     return decoded
@@ -118,12 +125,11 @@ def camel_case(name: str) -> str:
 
 def serialize(data: Any) -> bytes:
     # A lone surrogate becomes an escape, which the node rejects.
-    text = json.dumps(data, ensure_ascii=False, separators=(",", ":"), default=_time_text)
-    return text.encode(errors="backslashreplace")
+    return _ENCODER.encode(data).encode(errors="backslashreplace")
 
 
 def parse(text: str | bytes) -> Any:
-    return json.loads(text, parse_int=_number_of)
+    return _DECODER.decode(text if isinstance(text, str) else text.decode())
 
 
 def _time_text(value: object) -> str:
@@ -140,6 +146,10 @@ def _number_of(digits: str) -> int | float:
     """In a document, a number beyond 64 bits is a double, even if it has only digits."""
     number = int(digits)
     return number if -(2**63) <= number < 2**63 else float(digits)
+
+
+_ENCODER = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), default=_time_text)
+_DECODER = json.JSONDecoder(parse_int=_number_of)
 
 
 def _type_of(value: Any) -> ValueType:
