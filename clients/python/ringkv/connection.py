@@ -7,15 +7,16 @@ import http.client
 import io
 import socket
 import ssl
+import string
 import sys
 import threading
 import time
 import traceback
 import urllib.parse
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable
+from dataclasses import dataclass, field
 from functools import partial
-from typing import Any
+from typing import Any, cast
 
 from .values import serialize
 
@@ -50,7 +51,7 @@ def json_request(
 
 
 def with_headers(request: Request, headers: dict[str, str]) -> Request:
-    return replace(request, headers={**request.headers, **headers})
+    return Request(request.method, request.target, request.body, {**request.headers, **headers})
 
 
 def is_network_error(error: BaseException) -> bool:
@@ -62,14 +63,13 @@ def is_network_error(error: BaseException) -> bool:
     return bool(is_of_kernel) or frame.f_globals.get("__name__", "").split(".")[0] in _NETWORK_CODE
 
 
-@contextlib.contextmanager
-def ignoring(*kinds: type[Exception]) -> Iterator[None]:
+class ignoring(contextlib.suppress):
     """Like `contextlib.suppress`, for errors of the network only."""
-    try:
-        yield
-    except kinds as error:
-        if not is_network_error(error):
-            raise
+
+    def __exit__(self, kind: Any, error: BaseException | None, trace: Any) -> bool:
+        return (
+            error is not None and is_network_error(error) and super().__exit__(kind, error, trace)
+        )
 
 
 class Connection:
@@ -85,16 +85,19 @@ class Connection:
         self.shows_progress = False
         self.reach_s = self.silence_s = self.deadline = 0.0
         self.aborted = threading.Event()
-        self._http: http.client.HTTPConnection | None = None
         self._sock: socket.socket | None = None
+        # Whether the last response has left the connection open for another request.
+        self._is_kept = False
+        # The parts of the URL that each request repeats.
+        self._path = self._host = ""
 
     def is_open_to(self, url: str) -> bool:
-        if url == self.url and self._http is not None and self._http.sock is not None:
+        if url == self.url and self._is_kept and self._sock is not None:
             # An idle socket is readable only if the node has closed it.
-            self._http.sock.settimeout(0)
+            self._sock.settimeout(0)
             with ignoring(OSError):
                 try:
-                    socket.socket.recv(self._http.sock, 1, socket.MSG_PEEK)
+                    socket.socket.recv(self._sock, 1, socket.MSG_PEEK)
                 except BlockingIOError:
                     return True
         return False
@@ -103,47 +106,43 @@ class Connection:
         self.close()
         self.url = url
         parts = urllib.parse.urlsplit(url)
-        if parts.scheme == "https":
-            tls = tls or ssl.create_default_context()
-            self._http = http.client.HTTPSConnection(parts.netloc, context=tls)
-        else:
-            self._http = http.client.HTTPConnection(parts.netloc)
-        self._http.sock = sock = self._connect(self._http.host, self._http.port)
+        is_secure = parts.scheme == "https"
+        host = str(parts.hostname).encode("idna").decode()
+        self._path = urllib.parse.quote(parts.path.rstrip("/"), safe=string.punctuation)
+        self._host = f"[{host.partition('%')[0]}]" if ":" in host else host
+        if parts.port is not None:
+            self._host += f":{parts.port}"
+        sock = self._connect(host, parts.port or (443 if is_secure else 80))
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if _NOTSENT_LOWAT is not None:
             with ignoring(OSError):
                 sock.setsockopt(socket.IPPROTO_TCP, _NOTSENT_LOWAT, PIECE_BYTES)
                 self.shows_progress = True
-        if tls is not None and parts.scheme == "https":
-            self._http.sock = self._sock = secure = tls.wrap_socket(
-                sock, server_hostname=self._http.host, do_handshake_on_connect=False
+        if is_secure:
+            self._sock = secure = (tls or ssl.create_default_context()).wrap_socket(
+                sock, server_hostname=host, do_handshake_on_connect=False
             )
             secure.settimeout(self._wait_s(self.reach_s))
             secure.do_handshake()
 
     def exchange(self, request: Request) -> http.client.HTTPResponse:
         """Sends a request, and returns when the headers of the response have arrived."""
-        assert self._http is not None
-        reader = _TimedReader(sock := self._http.sock, self)
-
-        def timed_response(*args: Any, **options: Any) -> http.client.HTTPResponse:
-            response = http.client.HTTPResponse(*args, **options)
-            response.fp.close()
-            response.fp = io.BufferedReader(reader)
-            return response
-
-        self._http.response_class = timed_response  # type: ignore[assignment]
-        target = urllib.parse.urlsplit(self.url).path.rstrip("/") + request.target
-        length = {"Content-Length": str(len(request.body))} if request.body else {}
-        sock.settimeout(self._wait_s(self.reach_s))
+        sock = self._sock
+        assert sock is not None
+        body = memoryview(request.body)
+        # http.client would send a small body in a second packet, for which the node wakes again.
+        parts = [memoryview(self._head_of(request) + body[:PIECE_BYTES]), body[PIECE_BYTES:]]
         # A node that refuses a large body responds before it closes the connection.
         with ignoring(ConnectionError, ssl.SSLEOFError):
-            self._http.request(request.method, target, None, {**request.headers, **length})
-            unsent = memoryview(request.body)
-            while unsent:
-                unsent = unsent[self.transfer(sock, partial(sock.send, unsent[:PIECE_BYTES])) :]
-        response = self._http.getresponse()
+            for unsent in parts:
+                while unsent:
+                    size = self.transfer(sock, partial(sock.send, unsent[:PIECE_BYTES]))
+                    unsent = unsent[size:]
+        reader = _TimedReader(sock, self)
+        response = http.client.HTTPResponse(cast(socket.socket, reader), method=request.method)
+        response.begin()
         reader.is_in_headers = False
+        self._is_kept = not response.will_close
         return response
 
     def transfer(self, sock: socket.socket, send_or_receive: Callable[[], int]) -> int:
@@ -160,8 +159,9 @@ class Connection:
                 since = time.monotonic()
 
     def close(self) -> None:
-        if self._http is not None:
-            self._http.close()
+        self._is_kept = False
+        if self._sock is not None:
+            self._sock.close()
 
     def abort(self) -> None:
         """Ends the current wait and every later one. Any thread may call it."""
@@ -169,6 +169,20 @@ class Connection:
         if self._sock is not None:
             with ignoring(OSError):
                 socket.socket.shutdown(self._sock, socket.SHUT_RDWR)
+
+    def _head_of(self, request: Request) -> bytes:
+        lines = [
+            f"{request.method} {self._path}{request.target} HTTP/1.1",
+            f"Host: {self._host}",
+            "Accept-Encoding: identity",
+            *[f"{name}: {value}" for name, value in request.headers.items()],
+        ]
+        if request.body or request.method == "POST":
+            lines.append(f"Content-Length: {len(request.body)}")
+        text = "".join(lines)
+        if "\r" in text or "\n" in text:
+            raise ValueError("a context, token or operation id must not contain a line break")
+        return "\r\n".join([*lines, "\r\n"]).encode("latin-1")
 
     def _wait_s(self, limit_s: float) -> float:
         left_s = min(limit_s, self.deadline - time.monotonic())
@@ -203,9 +217,12 @@ class _TimedReader(io.RawIOBase):
     """A socket's timeout starts anew with each read, so a trickle could outlast the deadline."""
 
     def __init__(self, sock: socket.socket, connection: Connection) -> None:
-        # `_raw` only keeps the socket open, since it refuses to read again after a timeout.
-        self._raw, self._sock, self._connection = sock.makefile("rb", 0), sock, connection
+        self._sock, self._connection = sock, connection
         self.is_in_headers = True
+
+    def makefile(self, _mode: str) -> io.BufferedReader:
+        """All that `HTTPResponse` needs of a socket."""
+        return io.BufferedReader(self)
 
     def readable(self) -> bool:
         return True
@@ -216,7 +233,3 @@ class _TimedReader(io.RawIOBase):
         if size == 0 and self.is_in_headers:
             raise ConnectionError("the connection ended before the headers were complete")
         return size
-
-    def close(self) -> None:
-        self._raw.close()
-        super().close()

@@ -17,7 +17,7 @@ import ssl
 import time
 import urllib.parse
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from .connection import PIECE_BYTES, Connection, Request, ignoring, is_network_error, with_headers
 from .errors import NoResponseError, RingKvError, transient_problem
@@ -231,12 +231,13 @@ class Call:
             silence_s = min(self._connection.silence_s, self.left_s)
             limit_ms = max(1, int(1000 * (silence_s - min(silence_s / 5, _NETWORK_S))))
             separator = "&" if "?" in request.target else "?"
-            request = replace(request, target=f"{request.target}{separator}timeoutMs={limit_ms}")
+            target = f"{request.target}{separator}timeoutMs={limit_ms}"
+            request = Request(request.method, target, request.body, request.headers)
         was_in_doubt = self.is_in_doubt
         self.is_in_doubt |= "RingKV-Operation" in request.headers
         response = self._connection.exchange(request)
-        media_type = response.headers.get_content_type()
-        if is_stream and (response.status, media_type) == (200, "text/event-stream"):
+        media_type = response.headers.get_content_type
+        if is_stream and (response.status, media_type()) == (200, "text/event-stream"):
             return response, b""
         if has_time := (reading := response.headers.get("RingKV-Time", "")).isdecimal():
             self._transport.reading = (int(reading), time.monotonic(), time.time())
@@ -245,7 +246,7 @@ class Call:
             has_length = response.length is not None or response.chunked
             if response.status == 200 and has_length and has_time and not is_stream:
                 return response, response.read()
-            is_problem = response.status != 200 and media_type == "application/problem+json"
+            is_problem = response.status != 200 and media_type() == "application/problem+json"
             if not is_problem or not _is_own(content := response.read()):
                 raise _NotFromNode(response)
         # A proxy, which names itself, may have sent the write to another node before this one.

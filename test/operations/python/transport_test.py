@@ -175,6 +175,27 @@ class Requests(unittest.TestCase):
         methods = [call.args[0].command for call in respond.call_args_list]
         self.assertEqual(methods, ["POST", *["PUT"] * 5, "POST", "PUT"])
 
+    def test_a_line_break_in_a_header_is_refused_before_anything_is_sent(self):
+        respond = mock.Mock(side_effect=healthy)
+        with stub(respond) as url:
+            for text in ["a\r\nIf-Match: *", "a\n", "a\r"]:
+                with self.assertRaisesRegex(ValueError, "line break"):
+                    RingKv(url).put("a", 1, operation={"RingKV-Operation": text})
+        respond.assert_not_called()
+
+    def test_calls_share_a_connection_and_name_the_host_and_path_of_the_url(self):
+        seen = set()
+
+        def keep_alive(request):
+            request.close_connection = False
+            path = request.path.partition("/v1/")[0]
+            seen.add((request.client_address, request.headers["Host"], path))
+            request.wfile.write(START + b"Content-Length: 1\r\n\r\na")
+
+        with stub(keep_alive) as url, RingKv(f"{url}/a%20b/") as kv:
+            self.assertEqual([kv.read("a").value for _ in range(3)], ["a"] * 3)
+        self.assertEqual([it[1:] for it in seen], [(url.removeprefix("http://"), "/a%20b")])
+
     def test_the_time_that_a_body_takes_does_not_shorten_the_life_of_an_id(self):
         def slow_body(request):
             request.wfile.write(START + b"Content-Type: text/plain\r\nContent-Length: 1\r\n\r\n")
