@@ -5,7 +5,7 @@
 import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js'
 import type { RingKvError } from '../../base/errors.ts'
 import type { CertificateId } from '../../security/certificate-id.ts'
-import { expiryOf, issueTimeOf, peerNameOf } from '../../security/subject.ts'
+import { peerNameOf } from '../../security/subject.ts'
 import { verifiedPeerOf, type VerifiedPeer } from './verified-peer.ts'
 
 export interface CallerCredentials {
@@ -66,9 +66,9 @@ export function credentialsFrom(
 ): CallerCredentials {
   return {
     certificate: peerNameOf(peer?.certificate),
-    untilMs: peer === undefined ? 0 : expiryOf(peer.certificate),
+    untilMs: peer?.untilMs ?? 0,
     certificateId: peer?.id,
-    issuedMs: peer && issueTimeOf(peer.certificate),
+    issuedMs: peer?.issuedMs,
     token: BEARER_TOKEN.exec(authorization)?.[1] ?? '',
   }
 }

@@ -7,11 +7,15 @@
 import type { Http2Session } from 'node:http2'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
 import { certificateIdOf, type CertificateId } from '../../security/certificate-id.ts'
+import { expiryOf, issueTimeOf } from '../../security/subject.ts'
 import { streamOf } from './grpc-internals.ts'
 
 export interface VerifiedPeer {
   readonly certificate: PeerCertificate
   readonly id: CertificateId
+  /** When it was issued and when it expires, in milliseconds since 1970. */
+  readonly issuedMs: number
+  readonly untilMs: number
 }
 
 /** TLS 1.3 has no renegotiation, so the certificate of a connection is parsed only once. */
@@ -33,7 +37,9 @@ export function verifiedPeerOn(socket: TLSSocket): VerifiedPeer | undefined {
   if (!socket.authorized) return undefined
   const certificate = socket.getPeerCertificate()
   const id = idOfPeer(certificate)
-  return id && { certificate, id }
+  return (
+    id && { certificate, id, issuedMs: issueTimeOf(certificate), untilMs: expiryOf(certificate) }
+  )
 }
 
 /**
