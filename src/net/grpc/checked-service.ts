@@ -13,6 +13,8 @@ import {
 } from '@grpc/grpc-js'
 import { messageOf } from '../../base/message-of.ts'
 import { REQUESTS } from '../../gen/schema.js'
+import { respondDirectly } from './direct-frames.ts'
+import { EncodedResponse } from './services.ts'
 
 export interface CheckedMethod {
   readonly name: string
@@ -44,7 +46,7 @@ export function addCheckedService(
     const serve: Handler = (call, callback) =>
       check(call, method, (problem) => {
         const refusal = problem ?? decodeInPlace(call, requestDeserialize)
-        if (refusal === undefined) handler(call, callback)
+        if (refusal === undefined) handler(call, callback && directly(call, callback))
         else if (callback === undefined) call.emit('error', refusal)
         else callback(refusal)
       })
@@ -58,6 +60,14 @@ export function withoutDecoding(service: ServiceDefinition): ServiceDefinition {
   const requestDeserialize = (bytes: Buffer): Buffer => bytes
   const methods = Object.entries(service)
   return Object.fromEntries(methods.map(([name, each]) => [name, { ...each, requestDeserialize }]))
+}
+
+/** Sends a response that is encoded already without the library's copy. */
+function directly(call: EncodedCall, callback: sendUnaryData<unknown>): sendUnaryData<unknown> {
+  return (error, response, trailer) => {
+    if (response instanceof EncodedResponse) respondDirectly(call, response.bytes)
+    else callback(error, response, trailer)
+  }
 }
 
 function decodeInPlace(

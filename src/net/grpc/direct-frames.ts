@@ -9,17 +9,27 @@
  * wire are the same on both paths.
  *
  * The call's messages must be encoded frames, and a server's interceptors may miss any of them.
+ * The response of a unary call has no earlier message, and so always skips the layers.
  */
 import type { Duplex, Readable, Writable } from 'node:stream'
+import { Metadata, status, type ServerUnaryCall } from '@grpc/grpc-js'
 import { GatherList } from '../../base/gather-list.ts'
 import { REQUEST_BYTES_MAX } from './channel.ts'
 import type { Frame } from './frame-builder.ts'
-import { clientLayersOf, serverLayersOf, type CallLayers } from './grpc-internals.ts'
+import {
+  clientLayersOf,
+  endBehindMessages,
+  serverLayersOf,
+  streamOf,
+  type CallLayers,
+} from './grpc-internals.ts'
 
 /** A gRPC message starts with a compression flag of one byte and a length of four. */
 const PREFIX_BYTES = 5
 /** Up to this size, copying a message behind its prefix is cheaper than a second write. */
 const COPIED_BYTES_MAX = 64 << 10
+
+const OK = { code: status.OK, details: 'OK' }
 
 type Accepted = (error?: Error | null) => void
 
@@ -32,6 +42,22 @@ export function useDirectServerFrames(call: Writable | Duplex, bytesMax?: number
   if (layers === undefined) return
   sendDirectly(call, layers, (accepted) => accepted(), bytesMax)
   if ('read' in call) receiveDirectly(call, layers)
+}
+
+/**
+ * Sends the response of a unary call together with its status. grpc-js would copy the message, and
+ * send the status only after the message has left.
+ */
+export function respondDirectly(
+  call: Pick<ServerUnaryCall<unknown, unknown>, 'sendMetadata'>,
+  message: Frame,
+): void {
+  const stream = streamOf(call)!
+  call.sendMetadata(new Metadata())
+  // The client has reset the stream, or the call has ended at its deadline.
+  if (!stream.writable || stream.closed) return
+  writePrefixed(stream, message)
+  endBehindMessages(call, OK)
 }
 
 /** @param call a new call with a response stream */
@@ -94,7 +120,7 @@ function isOneMessage(chunk: Buffer, bytesMax: number): boolean {
   return size >= 0 && size <= bytesMax && chunk[0] === 0 && chunk.readUInt32BE(1) === size
 }
 
-function writePrefixed(stream: Writable, message: Frame, written: Accepted): boolean {
+function writePrefixed(stream: Writable, message: Frame, written?: Accepted): boolean {
   const isCopied = message.length <= COPIED_BYTES_MAX && !(message instanceof GatherList)
   const bytes = Buffer.allocUnsafe(PREFIX_BYTES + (isCopied ? message.length : 0))
   bytes[0] = 0

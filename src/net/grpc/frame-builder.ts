@@ -95,6 +95,39 @@ class FrameWriter extends WireWriter {
       this.borrowedBytes -= this.borrowed.pop()!.part.length
     this.pos = size - this.borrowedBytes
   }
+
+  /** The frame stays valid after `emptied`. */
+  frame(): Frame {
+    const { buf, pos, borrowed } = this
+    const written = buf.subarray(0, pos) as Buffer
+    const own = buf.length > KEPT_BYTES_MAX ? trimmed(written, buf) : Buffer.from(written)
+    return borrowed.length === 0 ? own : gather(own, borrowed)
+  }
+
+  /** The writer for the next frame. */
+  emptied(): FrameWriter {
+    this.truncate(0)
+    return this.buf.length > KEPT_BYTES_MAX ? new FrameWriter() : this
+  }
+}
+
+let scratch = new FrameWriter()
+
+/** Encodes a single message as a frame, in a shared buffer that keeps its size. */
+export function encodeFrame<Properties>(
+  type: Pick<MessageType<Properties, unknown>, 'encode'>,
+  message: Properties,
+): Frame {
+  const writer = scratch
+  try {
+    type.encode(message, writer)
+  } catch (error) {
+    scratch = new FrameWriter()
+    throw error
+  }
+  const frame = writer.frame()
+  scratch = writer.emptied()
+  return frame
 }
 
 export class FrameBuilder {
@@ -145,16 +178,12 @@ export class FrameBuilder {
 
   /** The frame, which the caller owns; the builder is empty afterwards. */
   take(): Frame {
-    const { buf, pos, borrowed } = this.writer
-    const written = buf.subarray(0, pos) as Buffer
-    const own = buf.length > KEPT_BYTES_MAX ? trimmed(written, buf) : Buffer.from(written)
-    const frame = borrowed.length === 0 ? own : gather(own, borrowed)
+    const frame = this.writer.frame()
     this.clear()
     return frame
   }
 
   clear(): void {
-    this.writer.truncate(0)
-    if (this.writer.buf.length > KEPT_BYTES_MAX) this.writer = new FrameWriter()
+    this.writer = this.writer.emptied()
   }
 }

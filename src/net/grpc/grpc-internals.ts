@@ -14,7 +14,15 @@ import {
 import type { NetConnectOpts, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
-import type { ChannelCredentials, Client, Server, Metadata, ServerInterceptor } from '@grpc/grpc-js'
+import type {
+  ChannelCredentials,
+  Client,
+  Server,
+  Metadata,
+  ServerInterceptingCallInterface,
+  ServerInterceptor,
+  StatusObject,
+} from '@grpc/grpc-js'
 import { assert } from '../../base/assert.ts'
 
 /** The HTTP/2 servers of a listening gRPC server. */
@@ -133,7 +141,8 @@ interface Decoder {
 }
 
 /** `BaseServerInterceptingCall` of grpc-js. */
-interface ServerCall {
+interface ServerCall extends ServerInterceptingCallInterface {
+  readonly deadlineTimer?: NodeJS.Timeout | null
   readonly stream?: ServerHttp2Stream
   readonly decoder?: Decoder
   readonly metadataSent?: boolean
@@ -186,6 +195,20 @@ export function serverLayersOf(call: object): CallLayers | undefined {
     isWaiting: () =>
       decoder.readState === 0 && inner.isReadPending === true && inner.readQueue?.length === 0,
   }
+}
+
+/**
+ * Ends a call with a status that follows the messages which its stream still has to send. The
+ * deadline no longer applies: grpc-js would report the call as over while it holds those messages.
+ * @param call as passed to its handler
+ */
+export function endBehindMessages(
+  call: object,
+  status: Pick<StatusObject, 'code' | 'details'>,
+): void {
+  const inner = (call as { readonly call: ServerCall }).call
+  clearTimeout(inner.deadlineTimer ?? undefined)
+  inner.sendStatus(status)
 }
 
 function subchannelCallOf(call: object): SubchannelCall | null | undefined {

@@ -57,7 +57,9 @@ function checked(rpc: Rpc): Method<unknown, unknown> {
     ...method(rpc),
     // A response that the handler has already encoded, to measure its size, is passed through.
     responseSerialize: (message) =>
-      message instanceof EncodedResponse ? message.bytes : encodeMessage(rpc.response, message),
+      message instanceof EncodedResponse
+        ? asIs(message.bytes)
+        : encodeMessage(rpc.response, message),
     // Must not throw, because gRPC would respond without an error code. The handler reports the
     // error.
     requestDeserialize: (bytes) => decodeChecked(rpc.path, decode, bytes, REQUEST_BYTES_MAX),
@@ -76,9 +78,9 @@ function framesBothWays(rpc: Rpc): Method<Buffer, Buffer> {
 
 /** A response that is already encoded. */
 export class EncodedResponse {
-  readonly bytes: Buffer
+  readonly bytes: Frame
 
-  constructor(bytes: Buffer) {
+  constructor(bytes: Frame) {
     this.bytes = bytes
   }
 }

@@ -7,12 +7,13 @@ import { Metadata, type sendUnaryData, type ServerWritableStream } from '@grpc/g
 import { RingKvError } from '../../../base/errors.ts'
 import { responseMarginMs } from '../../../base/response-margin.ts'
 import type { Identity } from '../../../net/grpc/caller.ts'
+import { encodeFrame } from '../../../net/grpc/frame-builder.ts'
 import { cutOff, progressOf, streamOf } from '../../../net/grpc/grpc-internals.ts'
 import { EncodedResponse, type Handlers, type KV_SERVICE } from '../../../net/grpc/services.ts'
 import type { RequestHandler, SessionHandler } from '../../../net/session/request-handler.ts'
 import { encodeError, statusOfError } from '../../../net/wire/error-codec.ts'
 import { WRITE_KINDS, type WriteKind } from '../../../net/wire/operation-table.ts'
-import { encodeMessage, wire, type MessageType } from '../../../net/wire/protobuf.ts'
+import { wire, type MessageType } from '../../../net/wire/protobuf.ts'
 import { sizeOfRequest, UndecodableRequest } from '../../../net/wire/request-check.ts'
 import { bytesMaxOf, RESPONSE_BYTES_MAX, shrinkResponse } from '../../../net/wire/response-size.ts'
 import type { Intake } from '../intake/intake.ts'
@@ -97,8 +98,11 @@ export function kvService(
 
 /** The request that a session would have carried. */
 export function requestOf(body: RequestBody, message: unknown, timeoutMs: number): wire.Request {
-  const request = new wire.Request({ id: ONLY_ID, timeoutMs })
-  Object.assign(request, { [body]: message, body })
+  const request = new wire.Request()
+  request.id = ONLY_ID
+  request.timeoutMs = timeoutMs
+  request[body] = message as never
+  request.body = body
   return request
 }
 
@@ -265,7 +269,7 @@ function encodeResponse(
 ): EncodedResponse | wire.Error.$Properties {
   const message = response[body]
   if (message === null || message === undefined) return response.error ?? unexpected()
-  const bytes = encodeMessage(RESPONSE_TYPES[body] as MessageType<unknown, unknown>, message)
+  const bytes = encodeFrame(RESPONSE_TYPES[body] as MessageType<unknown, unknown>, message)
   // The caller's library may refuse a larger message, and a transaction can omit its results.
   const bytesMax = body === 'transact' ? RESPONSE_BYTES_MAX : bytesMaxOf(response)
   if (bytes.length <= bytesMax || isShrunk) return new EncodedResponse(bytes)

@@ -10,6 +10,7 @@ import {
 } from '@grpc/grpc-js'
 import { systemClock } from '../../../../src/base/clock.ts'
 import { RingKvError } from '../../../../src/base/errors.ts'
+import { addCheckedService } from '../../../../src/net/grpc/checked-service.ts'
 import { encodeError, ERROR_TRAILER } from '../../../../src/net/wire/error-codec.ts'
 import { kvService } from '../../../../src/server/services/grpc/kv-service.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
@@ -45,7 +46,8 @@ describe('unary calls', () => {
       },
       log: recorded.log,
     }
-    server.addService(KV_SERVICE, kvService(handler, serviceOptions(testIntake(options))))
+    const service = kvService(handler, serviceOptions(testIntake(options)))
+    addCheckedService(server, KV_SERVICE, service, (_call, _method, done) => done())
     client = new Client(await listen(server), credentials.createInsecure())
   })
 

@@ -9,6 +9,7 @@ import {
 } from 'node:http2'
 import { connect, type Socket } from 'node:net'
 import { Client, credentials, Metadata, Server, type ServiceError } from '@grpc/grpc-js'
+import sinon from 'sinon'
 import { EvictingPool } from '../../../../src/server/flow/memory/pool.ts'
 import { RequestPool } from '../../../../src/server/flow/memory/request-pool.ts'
 import { ResponsePool } from '../../../../src/server/flow/memory/response-pool.ts'
@@ -17,6 +18,7 @@ import { dial, SERVER_OPTIONS } from '../../../../src/net/grpc/channel.ts'
 import type { Connections } from '../../../../src/server/services/intake/connections.ts'
 import { KV_SERVICE } from '../../../../src/net/grpc/services.ts'
 import { channelCredentials, TlsServerCredentials } from '../../../../src/net/grpc/tls.ts'
+import { addCheckedService } from '../../../../src/net/grpc/checked-service.ts'
 import { kvService } from '../../../../src/server/services/grpc/kv-service.ts'
 import { ERROR_TRAILER } from '../../../../src/net/wire/error-codec.ts'
 import { encodeMessage, wire } from '../../../../src/net/wire/protobuf.ts'
@@ -119,7 +121,7 @@ describe('a server with misbehaving clients', () => {
       },
       serviceOptions(intake, { connections }),
     )
-    server.addService(KV_SERVICE, service)
+    addCheckedService(server, KV_SERVICE, service, (_call, _method, done) => done())
   }
 
   function applyLimits(): void {
@@ -179,12 +181,13 @@ describe('a server with misbehaving clients', () => {
     return session
   }
 
-  function open(session: ClientHttp2Session, method: string): ClientHttp2Stream {
+  function open(session: ClientHttp2Session, method: string, headers = {}): ClientHttp2Stream {
     const stream = session.request({
       ':method': 'POST',
       ':path': `/ringkv.v1.Kv/${method}`,
       'content-type': 'application/grpc',
       te: 'trailers',
+      ...headers,
     })
     stream.on('error', () => undefined)
     return stream
@@ -349,6 +352,22 @@ describe('a server with misbehaving clients', () => {
     assert(unsent.usedBytes <= UNTAKEN_MAX)
     await get()
     for (const session of sessions) session.destroy()
+    await until(() => unsent.usedBytes === 0)
+  })
+
+  it('counts an unread response beyond its deadline, and then delivers it whole', async () => {
+    const clock = sinon.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    const stream = open(http2(), 'Get', { 'grpc-timeout': '1S' })
+    try {
+      await once(stream.end(requestOf('k')), 'response')
+      await clock.tickAsync(1000)
+    } finally {
+      clock.restore()
+    }
+    assert(unsent.usedBytes > VALUE.length)
+    const [chunks, [trailers]] = await Promise.all([stream.toArray(), once(stream, 'trailers')])
+    const { row } = wire.GetResponse.decode(Buffer.concat(chunks).subarray(5))
+    assert.deepEqual([row!.value!.bytes, trailers['grpc-status']], [VALUE, '0'])
     await until(() => unsent.usedBytes === 0)
   })
 
