@@ -2,7 +2,6 @@ import 'reflect-metadata'
 import assert from 'node:assert/strict'
 import { webcrypto, X509Certificate } from 'node:crypto'
 import { X509CertificateGenerator } from '@peculiar/x509'
-import { RELEASE, releaseOf } from '../../src/base/release.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { certificateIdOf, parseSerial, RevokedSet } from '../../src/security/certificate-id.ts'
 import { listRevoked, revokeCertificates } from '../../src/server/services/admin/revocation.ts'
@@ -67,9 +66,9 @@ describe('a revocation', () => {
 describe('RevokeCertificates', () => {
   const [first, second] = ['a', 'b'].map((digit) => digit.repeat(64)) as [string, string]
 
-  async function started(release = RELEASE) {
+  async function started() {
     const settings = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
-    const cluster = await RigCluster.started({ nodes: 1, settings, release })
+    const cluster = await RigCluster.started({ nodes: 1, settings })
     const { node } = cluster.node(1)
     await cluster.time.until(() => node.requests.access.isReady, 'the first user')
     const revoke = (serial: string, fingerprint = '') => {
@@ -93,12 +92,6 @@ describe('RevokeCertificates', () => {
       await revoke('10:01', next)
       assert.deepEqual(rejected(), [true, true])
     }
-  })
-
-  it('revokes the number for every CA while older nodes may be in the cluster', async () => {
-    const { revoke, rejected } = await started(releaseOf(RELEASE.versions.slice(0, 3)))
-    await revoke('1001', first)
-    assert.deepEqual(rejected(), [true, true])
   })
 
   it('rejects a malformed serial number or fingerprint and stores nothing', async () => {

@@ -4,18 +4,19 @@
  */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
-import { RELEASE, releaseOf } from '../../../src/base/release.ts'
+import { OLDEST_SERVED, RELEASE } from '../../../src/base/release.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { createKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
 import { addUser } from '../../../src/server/services/admin/users.ts'
 import { VersionReconciler } from '../../../src/server/control/version-reconciler.ts'
+import { releaseAt } from '../rig/releases.ts'
 import type { RigClient } from '../rig/rig-client.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 
 const SETTINGS = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
 const PASSWORD = 'correct horse'
 /** The last release that does not bind ids. */
-const UNBOUND = releaseOf(RELEASE.versions.slice(0, 3))
+const UNBOUND = releaseAt(3)
 /** All sessions of these tests claim this client id. */
 const CLIENT = 7
 const MAX_TTL_MICROS = 599_000_000
@@ -29,7 +30,8 @@ let cluster: RigCluster
 
 async function start(nodes: number, release = RELEASE): Promise<void> {
   // Every gateway must forward some requests.
-  cluster = await RigCluster.started({ nodes, spreadLeaders: true, settings: SETTINGS, release })
+  const spreadLeaders = release === RELEASE
+  cluster = await RigCluster.started({ nodes, spreadLeaders, settings: SETTINGS, release })
   const { node } = cluster.node(1)
   await cluster.time.until(() => node.requests.access.isReady, 'the first user')
   for (const name of ['ada', 'eve']) {
@@ -231,7 +233,7 @@ describe('a cluster that bootstraps while the placement log has unapplied entrie
   })
 })
 
-describe('an operation id in a secure cluster that is upgraded', () => {
+describe('an operation id in a secure cluster that is migrated', () => {
   /** It has no placement replica, so it gets the map over the network. */
   const OUTSIDER = 4
   let sequence = 0
@@ -246,19 +248,21 @@ describe('an operation id in a secure cluster that is upgraded', () => {
       kind === 'map-update' && to === OUTSIDER && when() ? 'drop' : 'pass'
   }
 
-  /** Node 3 is the last one with the old software. */
+  const migrate = async (): Promise<void> => {
+    for (const { id } of cluster.all) cluster.crash(id)
+    for (const { id } of cluster.all) await cluster.install(id, RELEASE)
+  }
+
   beforeEach(async () => {
     await start(4, UNBOUND)
-    for (const id of [OUTSIDER, 1, 2]) await cluster.install(id, RELEASE)
-    await cluster.time.pass(3_000)
     assert(!cluster.node(1).node.cluster.view.placementNodes.some((id) => id === OUTSIDER))
   })
   afterEach(() => cluster.assertHealthy())
 
-  it('is applied once across old and new gateways and the version change, and bound later', async () => {
+  it('is applied once across the migration, and bound later', async () => {
     const early = longLivedIncrement('early')
     for (const gateway of [3, 1]) await ask(sessionOf('ada', gateway), early)
-    await cluster.install(3, RELEASE)
+    await migrate()
     await cluster.time.until(
       () => cluster.running.every(({ id }) => bindingAt(id)?.final === true),
       'a final cutoff',
@@ -271,9 +275,11 @@ describe('an operation id in a secure cluster that is upgraded', () => {
     assert.equal(await counterOf('late'), 2)
   })
 
-  it('stays unbound while one gateway has not received the new version', async () => {
-    dropMapUpdates(() => true)
-    await cluster.install(3, RELEASE)
+  it('stays unbound while one gateway has not received the cutoff', async () => {
+    const isServed = (): boolean =>
+      cluster.node(OUTSIDER).node.cluster.view.clusterVersion.number >= OLDEST_SERVED
+    await migrate()
+    dropMapUpdates(isServed)
     await cluster.time.until(() => bindingAt(1) !== undefined, 'a provisional cutoff')
     await cluster.time.pass(40_000)
     assert.equal(bindingAt(OUTSIDER), undefined)
@@ -286,8 +292,8 @@ describe('an operation id in a secure cluster that is upgraded', () => {
   })
 
   it('is rejected by a gateway that has missed the final cutoff', async () => {
+    await migrate()
     dropMapUpdates(() => bindingAt(OUTSIDER) !== undefined)
-    await cluster.install(3, RELEASE)
     await cluster.time.until(() => bindingAt(1)?.final === true, 'a final cutoff')
     await cluster.time.pass(40_000)
     const body = longLivedIncrement('k')
