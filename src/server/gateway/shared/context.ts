@@ -212,8 +212,13 @@ export class GatewayContext {
       }
     }
     assert(from instanceof UnaryWriter, 'a write on a session has no operation id')
-    const tokens = keys.map(({ keyspace, key }) => this.tokenOf(keyspace, key))
+    // A keyspace may be dropped before the outcome turns out to be unknown.
+    const { keyspaces } = this.cluster.shardSettings
     const sent = from.mint((done) => {
+      const tokens = keys.flatMap(({ keyspace, key }) => {
+        const rules = keyspaces.get(keyspace)
+        return rules === undefined ? [] : tokenOf(keyspace, key, rules.partition)
+      })
       runInScope(undefined, () => this.keep(id, tokens, this.deadlineOf({}), done))
     })
     const minted = this.ids.operationId(sent)
