@@ -76,7 +76,7 @@ export async function connect(
     seeds,
     cluster,
     actor: defaults.actor,
-    user: userOf(options, options.tls),
+    user: userOf(options, getCredentials),
     clientId: randomClientId(),
   })
   dispatcher.onClose(() => {

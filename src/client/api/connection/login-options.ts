@@ -1,9 +1,7 @@
 /** Credentials for clients that authenticate without a certificate. */
-import { systemClock } from '../../../base/clock.ts'
 import { invalid } from '../../../base/errors.ts'
 import { claimedUser } from '../../../security/access-token.ts'
-import { readCredentials } from '../../../security/credentials.ts'
-import { identityFilesOf, type ClientFiles } from './tls.ts'
+import type { ClientFiles, CredentialsProvider } from './tls.ts'
 
 /**
  * A user name and password, or a token. Both need the option `tls`. With neither, the client
@@ -52,9 +50,7 @@ function unencrypted(secret: string): Error {
 /** The user whose credentials these are; undefined if there are none. The nodes verify them. */
 export function userOf(
   { user, token }: LoginOptions,
-  tls: ClientFiles | undefined,
+  { certifiedUser }: CredentialsProvider,
 ): string | undefined {
-  if (token !== undefined) return claimedUser(token)
-  const files = tls && identityFilesOf(tls)
-  return user ?? (files && readCredentials(files, systemClock.wallMicros() / 1000).name)
+  return token === undefined ? (user ?? certifiedUser) : claimedUser(token)
 }

@@ -31,7 +31,11 @@ export function identityFilesOf(files: ClientFiles): CredentialFiles | undefined
 }
 
 /** Returns the credentials for the next connection: the same object until the files change. */
-export type CredentialsProvider = () => ChannelCredentials
+export interface CredentialsProvider {
+  (): ChannelCredentials
+  /** The name in the first certificate, if there is one. */
+  readonly certifiedUser?: string
+}
 
 /**
  * The files are checked before each connection, so that a client can outlive its certificate.
@@ -53,10 +57,11 @@ export function credentialsProvider(files: ClientFiles | undefined): Credentials
     onRejected: () => undefined,
   })
   let current = channelCredentials(renewed.current)
-  return () => {
+  const provide = (): ChannelCredentials => {
     renewed.reload()
     return current
   }
+  return Object.assign(provide, { certifiedUser: renewed.current.name })
 }
 
 function caOnlyProvider(file: string): CredentialsProvider {
