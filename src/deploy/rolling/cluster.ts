@@ -57,7 +57,6 @@ export function clusterBy(admin: AdminClient, connect: (address: string) => Admi
       await admin.call('RestNode', { node, forMs })
     },
     async transferLeaders({ id: to, address }, shards) {
-      // During an upgrade, another node may still run a release that ignores `movable`.
       const client = connect(address)
       try {
         for (const shard of shards) {

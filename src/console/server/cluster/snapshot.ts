@@ -1,5 +1,4 @@
 /** The nodes and shards at one time, in the form from which the pages are derived. */
-import { unservedProblemOf } from '../../../doctor/status-problems.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { summarizedShards } from '../../../net/wire/shard-summaries.ts'
 import type { Health, Replica, ShardState } from '../../api/cluster.ts'
@@ -116,7 +115,8 @@ export function healthOf(
   status: wire.StatusResponse.$Properties,
   problems: readonly string[],
 ): Health {
-  if (unservedProblemOf(status) !== undefined) return 'unavailable'
+  if (status.problems?.some(({ kind }) => kind === 'migrating' || kind === 'too-old'))
+    return 'unavailable'
   const unknown = status.shardsLeaderUnknown ?? 0
   if ((status.shardsWithLeader ?? 0) + unknown < (status.shards ?? 0)) return 'unavailable'
   if (unknown > 0) return 'unknown'
