@@ -72,6 +72,14 @@ export const ROLLING_GROUP: MutantGroup = {
       caughtBy: STOP_AND_START,
     },
     {
+      name: 'idle-leader-unreported',
+      rule: 'placement learns of an idle leader that begins to serve after a migration',
+      where: 'src/server/store/replica/kv-replica.ts',
+      find: 'if (this.serving) this.environment.wake(this.shard)',
+      put: '',
+      caughtBy: STOP_AND_START,
+    },
+    {
       name: 'host-drain-counts-on-siblings',
       rule: 'the nodes of a drained host do not count as targets for each other',
       where: 'src/cli/kvctl/nodes/drain.ts',

@@ -312,6 +312,8 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
    * Called when the node has established cluster time, so that a local leader can start serving.
    */
   onTimeKnown(): void {
+    // Status reports skip an idle replica, so placement would never learn of this leader.
+    if (this.serving) this.environment.wake(this.shard)
     this.reportLeadership()
   }
 
