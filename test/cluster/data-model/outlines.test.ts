@@ -5,7 +5,7 @@ import { BackupClient } from '../../../src/client/api/admin/backup-client.ts'
 import { json, type Client } from '../../../src/client/index.ts'
 import { TABLE, tableBounds } from '../../../src/shard/rows/keys.ts'
 import { MemoryReader } from '../../storage/memory/memory-engine.ts'
-import { IndexedData } from '../rig/indexed-data.ts'
+import { FIELD_ROWS, IndexedData } from '../rig/indexed-data.ts'
 import { exportAll, rigTransport } from '../rig/rig-backup.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -227,12 +227,15 @@ describe('large documents with outlines', () => {
     const { cluster } = rig
     await shortenRetention(cluster)
     await rig.built('byState')
+    await rig.written()
     const [deleted, replaced, expiring] = [['issue:1'], ['issue:2'], ['issue:3', 'issue:4']]
     const issue = { state: 'open', rank: 1, text: valueOf('a') }
     await rig.put([...deleted, ...replaced], () => issue)
     for (const key of expiring)
       await cluster.waitFor(rig.data.kv.put(key, json(issue), { ttlMs: 3 * WRITTEN_MS }))
     await evict(cluster)
+    const large = cluster.node(1).directory.engine.iterate(tableBounds('large'))
+    assert.equal((await cluster.waitFor(large)).length, 4)
     await rig.delete(deleted)
     await rig.put(replaced, () => ({ state: 'closed', rank: 2 }))
     const caching = rig.data.kv.transactOnce({
@@ -241,6 +244,9 @@ describe('large documents with outlines', () => {
     })
     await cluster.waitFor(caching)
     await cluster.time.pass(5 * RETENTION_MS)
+    for (const { directory } of cluster.running)
+      for (const bounds of [tableBounds('heads'), FIELD_ROWS])
+        assert.equal((await cluster.waitFor(directory.engine.iterate(bounds))).length, 1)
     await rig.assertExactRows()
     await rig.assertFinds('byState', ['open', 'closed'])
   })

@@ -63,6 +63,7 @@ describe('a large value', () => {
     const times = [apply(put('inline', values.inline.repeat(2)))]
     shard.machine.storeLargeAs(bare(2 * LARGE))
     times.push(apply(put('pointer', values.pointer)), apply(put('medium', values.medium)))
+    apply(put('expiring', values.pointer, { expiry: timestamp(shard.now + SECOND) }))
     flush()
     assert.equal(metaFormat(), 7)
     shard.machine.storeLargeAs(outlined(LARGE))
@@ -73,7 +74,7 @@ describe('a large value', () => {
     shard.restart()
     const names = ['inline', 'pointer', 'medium', 'outline']
     assert.deepEqual(names.map(formOf), ['inline', 'pointer', 'inline', 'outline'])
-    assert.deepEqual([metaFormat(), largeRows()], [8, 2])
+    assert.deepEqual([metaFormat(), largeRows()], [8, 3])
     for (const name of names) apply(put(name, large('e')))
     shard.restart()
     assert.deepEqual(names.map(formOf), ['outline', 'outline', 'outline', 'outline'])
@@ -82,6 +83,7 @@ describe('a large value', () => {
       names.map((name, i) => plain(shard.rowAt(name, times[i]!).value)),
       [values.inline.repeat(2), values.pointer, values.medium, large('d')],
     )
+    shard.pass(20 * SECOND)
     shard.collect()
     shard.replica.sweep()
     assert.equal(largeRows(), 4)
