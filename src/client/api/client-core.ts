@@ -53,6 +53,8 @@ const NO_KEY = '' as Key
 export class ClientCore {
   readonly dispatcher: Dispatcher
   readonly defaults: ClientDefaults
+  /** Until this monotonic time, transactions do not ask for reservations. */
+  noReservationsUntilMs = -Infinity
   /** The `Transaction.updatedKey` of the interactive commits in flight. */
   readonly committing = new Set<string>()
   private readonly dialAdmin: AdminDialer | undefined

@@ -41,6 +41,14 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       caughtBy: { tests: ['test/client/overload.test.ts'] },
     },
     {
+      name: 'disabled-reservations-fail',
+      rule: 'a transaction runs without reservations if the cluster has disabled them',
+      where: 'src/client/api/transactions/reservation.ts',
+      find: "error.code !== 'UNIMPLEMENTED'",
+      put: 'true',
+      caughtBy: { tests: [CLUSTER] },
+    },
+    {
       name: 'holder-skips-commit',
       rule: 'the queue behind its own reservation does not make an attempt skip its commit',
       where: 'src/client/api/transactions/transaction.ts',

@@ -27,6 +27,8 @@ import {
   type KeyUse,
 } from './wanted-keys.ts'
 
+/** Once it finds reservations disabled, the client does without for this many milliseconds. */
+const DISABLED_MS = 10_000
 /** A transaction with less time left, in milliseconds, stops waiting. */
 const WAIT_MS_MIN = 150
 /** Renewals per lease, so that one may be late. */
@@ -69,6 +71,10 @@ export function fetchedRow({ row, keyspaceId }: wire.GetResponse.$Properties): F
   return { timestamp, changedAt, entry, context, keyspaceId: keyspaceId ?? 0 }
 }
 
+export function canReserve(core: ClientCore): boolean {
+  return core.dispatcher.nowMs() >= core.noReservationsUntilMs
+}
+
 export class Reservation {
   /** It has waited until the deadline was near, so another attempt is pointless. */
   hasGivenUp = false
@@ -105,7 +111,7 @@ export class Reservation {
   }
 
   /**
-   * Waits for the keys. Returns undefined if the reservation ends meanwhile.
+   * Waits for the keys. Returns undefined if the cluster takes no reservations.
    * @throws RingKvError RETRY if the attempt must start over, or has waited until its deadline
    */
   async acquire(uses: readonly KeyUse[], floor: number): Promise<Grant | undefined> {
@@ -122,7 +128,7 @@ export class Reservation {
     const keys = uses.map(encodeKeyUse)
     const reserve = { id: this.header.id, keys, age, floor, holdsOthers: this.held.size > 0 }
     let askedMs = core.dispatcher.nowMs()
-    for (let hasWaited = false; !this.hasEnded; hasWaited = true) {
+    for (let hasWaited = false; canReserve(core) && !this.hasEnded; hasWaited = true) {
       const nowMs = core.dispatcher.nowMs()
       // A request that was far back in its queue has waited as long as its node's margin allows.
       const neededMs = nowMs - askedMs > 2 * RESERVATION_WAIT_MS ? RESERVATION_WAIT_MS : WAIT_MS_MIN
@@ -137,7 +143,11 @@ export class Reservation {
         // Thousands may be shed at once, and such a request has reserved nothing.
         const wasShed = error.code === 'OVERLOADED' && !hasWaited
         if (error.retry === 'no' || wasShed) this.forgetRequests(uses)
-        throw hasWaited && error.code === 'DEADLINE' ? this.giveUp(uses) : error
+        if (error.code !== 'UNIMPLEMENTED') {
+          throw hasWaited && error.code === 'DEADLINE' ? this.giveUp(uses) : error
+        }
+        // The setting `reservationMaxMs` is 0.
+        core.noReservationsUntilMs = core.dispatcher.nowMs() + DISABLED_MS
       }
     }
     return undefined

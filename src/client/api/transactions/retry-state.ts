@@ -1,7 +1,7 @@
 /** What the attempts of an interactive transaction have shown, and what the next one does. */
 import { hasCode, rejectionError, RingKvError } from '../../../base/errors.ts'
 import { withCallerStack } from '../caller-stack.ts'
-import type { Reservation, TransactionContext } from './reservation.ts'
+import { canReserve, type Reservation, type TransactionContext } from './reservation.ts'
 import { pauseBeforeRetry, starved, starvedOr } from './transaction-retries.ts'
 import { merged, type KeyUse } from './wanted-keys.ts'
 
@@ -91,7 +91,7 @@ export class RetryState {
     this.wanted =
       this.longLosses < LONG_LOSSES_MAX ? merged([...this.wanted, ...uses]) : this.locked
     // The queue of a reservation does what a backoff would.
-    if (attempt > 1 || this.wanted.length === 0) {
+    if (attempt > 1 || this.wanted.length === 0 || !canReserve(core)) {
       try {
         await pauseBeforeRetry(core, attempt, sinceMs, this.lost, deadlineMs, signal)
       } catch (error) {
@@ -107,7 +107,9 @@ export class RetryState {
     const { core, deadlineMs } = this.context
     const nowMs = core.dispatcher.nowMs()
     const { ms, share } = SKIPPED_ATTEMPT_MAX
-    return nowMs - doneMs <= ms && nowMs - sentMs <= share * (deadlineMs - sentMs)
+    return (
+      nowMs - doneMs <= ms && nowMs - sentMs <= share * (deadlineMs - sentMs) && canReserve(core)
+    )
   }
 
   private withHint(error: unknown): unknown {

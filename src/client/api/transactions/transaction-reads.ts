@@ -13,6 +13,7 @@ import { decodeListPart, type ListPart } from '../writes/lists.ts'
 import type { AttemptMode } from './attempt-mode.ts'
 import { readKeyOf, type AddMatches, type ReadSet } from './read-set.ts'
 import {
+  canReserve,
   fetchedRow,
   type FetchedRow,
   type Grant,
@@ -154,7 +155,7 @@ export class TransactionReads {
 
   private async acquire(uses: readonly KeyUse[], atLeast: number): Promise<Grant | undefined> {
     const { core } = this.context
-    if (this.hasEnded) return undefined
+    if (this.hasEnded || !canReserve(core)) return undefined
     this.reservation ??= this.mode.newReservation!()
     const floor = Math.max(atLeast, core.dispatcher.newestTimestamp)
     const grant = await this.reservation.acquire(uses, floor)
