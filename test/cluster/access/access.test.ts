@@ -1,6 +1,7 @@
 /** RBAC in a secure cluster: which callers are denied, and how soon a change takes effect. */
 import assert from 'node:assert/strict'
 import type { RingKvError } from '../../../src/base/errors.ts'
+import { RELEASE } from '../../../src/base/release.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { readToken } from '../../../src/security/access-token.ts'
 import type { AccessDenial } from '../../../src/server/gateway/access/access-denials.ts'
@@ -13,6 +14,7 @@ import {
   login,
   setPassword,
 } from '../../../src/server/services/admin/users.ts'
+import { releaseAt } from '../rig/releases.ts'
 import type { RigClient } from '../rig/rig-client.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 
@@ -71,6 +73,20 @@ describe('a secure cluster', () => {
     assert.equal(await put('admin'), 'ok')
     assert.equal(await put('ada'), 'UNAUTHENTICATED')
     assert.equal(await put(''), 'UNAUTHENTICATED')
+  })
+
+  it('gets its first user when it is migrated from a version without users', async () => {
+    const release = releaseAt(1)
+    const cluster = await RigCluster.started({ nodes: 3, settings: SETTINGS, release })
+    assert.equal(cluster.node(1).node.cluster.view.access, undefined)
+    for (const { id } of cluster.all) cluster.crash(id)
+    for (const { id } of cluster.all) await cluster.install(id, RELEASE)
+    const hasUsers = () => cluster.running.every(({ node }) => node.requests.access.isReady)
+    await cluster.time.until(hasUsers, 'the first user', 30_000)
+    const put = (user: string) => codeOf(cluster.waitFor(sessionOf(cluster, 2, user).put('k', 'v')))
+    assert.equal(await put('admin'), 'ok')
+    assert.equal(await put('ada'), 'UNAUTHENTICATED')
+    cluster.assertHealthy()
   })
 
   it('denies requests that no role grants, and notifies listeners', async () => {

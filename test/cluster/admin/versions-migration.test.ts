@@ -8,6 +8,7 @@ import { clusterStatus } from '../../../src/server/services/admin/cluster-status
 import { finalizeVersion } from '../../../src/server/services/admin/cluster-version.ts'
 import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
+import { RigSdk } from '../rig/rig-sdk.ts'
 
 const OLD = OLDEST_SERVED - 1
 const NEWEST = RELEASE.supported.newest
@@ -97,6 +98,25 @@ describe('a cluster below the oldest version that is served', () => {
     )
     assert.deepEqual(versionsOf(cluster), [OLD, OLD])
     await assertServesAt(cluster, OLDEST_SERVED)
+  })
+
+  it('is refused by the SDK, which waits for it instead while it migrates', async () => {
+    const cluster = await oldCluster()
+    const sdk = new RigSdk(cluster)
+    const early = await sdk.connect('early')
+    assert.equal((await sdk.errorOf(early.get('key'))).code, 'UNIMPLEMENTED')
+    await cluster.waitFor(early.close())
+    await stopAllAndUpgrade(cluster, [1, 2])
+    const isMigrating = (): boolean => cluster.running.every(({ node }) => node.cluster.isMigrating)
+    await cluster.time.until(isMigrating, 'the maps')
+    const kv = await sdk.connect('ada')
+    await cluster.time.pass(3_000)
+    // This is what `connect` checks.
+    assert.equal(kv.dispatcher.routes.versionError(), undefined)
+    assert(isMigrating())
+    await cluster.waitFor(kv.put('other', 'new', { timeoutMs: 30_000 }))
+    assert.equal((await cluster.waitFor(kv.get('key')))?.value, 'old')
+    cluster.assertHealthy()
   })
 
   it('waits for as long as a node of an older release runs, and leaves it the shards', async () => {

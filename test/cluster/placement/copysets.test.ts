@@ -24,7 +24,7 @@ function replicaSets(cluster: RigCluster): string[] {
 }
 
 describe('the copysets of nodes on three hosts', () => {
-  it('are disjoint in a new cluster', async () => {
+  it('are disjoint in a new cluster, whose shards wait for its version', async () => {
     const cluster = await RigCluster.started({ nodes: 9, labels, settings: { initialShards: 18 } })
     assert.equal(new Set(replicaSets(cluster)).size, 3)
     cluster.assertHealthy()

@@ -1,6 +1,8 @@
 /** A write that reuses an operation id is stored or refused, and never taken for a retry. */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { wire } from '../../../src/net/wire/protobuf.ts'
+import { GatewayContext } from '../../../src/server/gateway/shared/context.ts'
 import type { RigClient } from '../rig/rig-client.ts'
 import { keysOfShards, RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 
@@ -278,5 +280,26 @@ describe('an operation id that is used for a second request', () => {
     const at = await ask(first, { put: { header, key: a, value: { json: '{"x":1,"y":2}' } } })
     const put = { header, keyspace: 'default', key: a, value: { json: '{ "y": 2, "x": 1 }' } }
     assert.equal(await ask(second, { batchPut: { puts: [{ ...put, actor: 'ada' }] } }), at)
+  })
+
+  it('deduplicates the retry of a request whose outcome was stored without a hash', async () => {
+    await start()
+    const identify = sinon.stub(GatewayContext.prototype, 'identify')
+    identify.callsFake(function (this: GatewayContext, ...request) {
+      const { requestHash: _, ...identity } = identify.wrappedMethod.apply(this, request)
+      return identity
+    })
+    const sent = []
+    for (const request of requests()) {
+      const body = request(first.header())
+      sent.push({ body, at: await ask(first, body) })
+    }
+    identify.restore()
+    const stored = cluster.shards.flatMap((shard) => {
+      const { outcomes, lastTimestamp } = cluster.leader(shard).replica.machine.internals
+      return outcomes.views(lastTimestamp)
+    })
+    assert(stored.length > 0 && stored.every(({ outcome }) => !('requestHash' in outcome)))
+    for (const { body, at } of sent) assert.equal(await ask(second, body), at)
   })
 })

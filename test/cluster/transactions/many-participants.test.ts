@@ -1,4 +1,4 @@
-/** Transactions on more shards than the 64 that releases before 0.11.0 allow by default. */
+/** Transactions on hundreds of shards. */
 import assert from 'node:assert/strict'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -11,12 +11,12 @@ describe('a transaction on many shards', () => {
   let cluster: RigCluster
   let keys: string[]
 
-  async function start(nodes: number): Promise<void> {
+  async function start(nodes: number, settings = {}): Promise<void> {
     // The participants of a transaction must be on different nodes.
     cluster = await RigCluster.started({
       spreadLeaders: true,
       nodes,
-      settings: { initialShards: SHARDS },
+      settings: { initialShards: SHARDS, ...settings },
     })
     keys = [...keysOfShards(cluster).values()]
   }

@@ -5,6 +5,7 @@ import { isConflict, json } from '../../../src/client/index.ts'
 import type { AnyValueInput, PutOptions, Transaction } from '../../../src/client/index.ts'
 import { alterKeyspace, createKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
+import { BEFORE } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -143,5 +144,26 @@ describe('reading back a write in a transaction', () => {
       return tx.getInt('old', { keyspace })
     })
     assert.equal(await run(seen), 161n)
+  })
+
+  it('commits what it has read back in a cluster that merges by earlier rules', async () => {
+    const older = await RigCluster.started({ nodes: 1, seed: 63, release: BEFORE })
+    const client = await new RigSdk(older).connect('ada')
+    const cases = Object.entries<Edits>({
+      ...EDITS,
+      'equal appends': { base: ['a'], theirs: ['a', 'b'], mine: ['a', 'b'] },
+      'repeated elements': { base: ['a', 'a'], theirs: ['a'], mine: ['a', 'a', 'a'] },
+      'counter under null': {
+        base: { stats: null },
+        theirs: { stats: { views: 1 } },
+        mine: { stats: { views: 1 } },
+        options: { merge: { '/stats/views': 'counter' } },
+      },
+    })
+    const results = []
+    for (const [name, edits] of cases)
+      results.push(await older.waitFor(save(client, name, edits, true)))
+    assert(results.some((result) => 'stored' in result))
+    older.assertHealthy()
   })
 })

@@ -14,6 +14,14 @@ export const COPYSET_MUTANTS: readonly Mutant[] = [
     caughtBy: { tests: ['test/placement/commands/initial-shards.test.ts'] },
   },
   {
+    name: 'initial-shards-before-version',
+    rule: 'a new cluster that needs copysets creates its shards only once its version has risen',
+    where: 'src/server/control/cluster-bootstrap.ts',
+    find: '(isDefault || needsCopysets)',
+    put: 'isDefault',
+    caughtBy: { tests: ['test/cluster/placement/copysets.test.ts'] },
+  },
+  {
     name: 'copysets-ignore-domains',
     rule: 'copysets obey the failure-domain rule',
     where: 'src/placement/balance/failure-domains.ts',

@@ -42,6 +42,14 @@ export const MIGRATION: MutantGroup = {
       caughtBy: CLUSTER,
     },
     {
+      name: 'routes-of-old-version',
+      rule: 'a client waits for a cluster that is migrating, and does not refuse it',
+      where: 'src/server/gateway/route-feed.ts',
+      find: 'this.cluster.isMigrating ? [] : shards',
+      put: 'shards',
+      caughtBy: CLUSTER,
+    },
+    {
       name: 'leader-serves-old-version',
       rule: 'a shard leader serves nothing while its map has a version that is not served',
       where: 'src/server/common/cluster/cluster-state.ts',

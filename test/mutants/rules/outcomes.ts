@@ -49,6 +49,14 @@ export const OUTCOMES_GROUP: MutantGroup = {
       caughtBy: { tests: [REUSED], sim: { workloads: ['outcomes'] } },
     },
     {
+      name: 'retry-without-stored-hash-refused',
+      rule: 'an outcome that was stored without a request hash answers its retry',
+      where: 'src/server/gateway/shared/request-hash.ts',
+      find: ' || recorded.requestHash === undefined',
+      put: '',
+      caughtBy: { tests: [REUSED] },
+    },
+    {
       name: 'votes-of-two-requests-combined',
       rule: 'the votes for different requests with one id never form a commit',
       where: 'src/txn/votes.ts',
