@@ -1,6 +1,6 @@
 /**
  * The cluster versions that this software supports. The placement group stores one version for the
- * whole cluster. Any behavior that an older node could not follow stays disabled until that version
+ * whole cluster. Any behavior that some node could not follow stays disabled until that version
  * has been raised; features.ts lists what each version enables. See docs/internals/upgrades.md.
  */
 

@@ -2,8 +2,8 @@
 export const VERSION = '0.16.0'
 
 /**
- * The peer protocol version. Increment it when older nodes can no longer share a cluster with this
- * software.
+ * The peer protocol version. Increment it when the previous release can no longer share a cluster
+ * with this one.
  */
 export const PROTOCOL = 1
 

@@ -70,7 +70,7 @@ export function defaultMemory(): number {
 
 /**
  * The stored bytes that a transaction may rewrite: a quarter of what an idle node leaves of
- * `memory`. They are held until their batch is written. Release 0.12.0 exceeded `memory` with less.
+ * `memory`. They are held until their batch is written.
  */
 export function rewriteBytesOf(memory: number): number {
   const idleBytes = 128 * 2 ** 20

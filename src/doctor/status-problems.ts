@@ -15,7 +15,7 @@ type Status = wire.StatusResponse.$Properties
 export async function statusOf(admin: AdminClient): Promise<wire.StatusResponse> {
   const status = await admin.call('Status')
   if (status.version === VERSION || status.shards === 0) return status
-  // Cluster version 1 has no such call.
+  // A node without this call is at the first version.
   const { version = 1 } = (await admin.call('ShowVersion').catch(ignoring('UNIMPLEMENTED'))) ?? {}
   if (version >= OLDEST_SERVED) return status
   const text = `the cluster is too old for RingKV ${VERSION}: it is at version ${version}, and needs ${OLDEST_SERVED}`

@@ -31,7 +31,7 @@ export interface Loan {
 
 /**
  * Claims a port for good if nobody else has, and leaves a borrower undisturbed. The holder is
- * `unknown` if it does not respond: another program, or a cluster of release 0.14.0 or older.
+ * `unknown` if it does not respond, as another program would not.
  */
 export async function reservePort(port: number): Promise<'settled' | 'borrowed' | 'unknown'> {
   if ((await claim(port)) !== undefined) return 'settled'

@@ -284,7 +284,7 @@ const STORAGE = [
   ),
   gauge(
     'ringkv_key_index_built_ratio',
-    'Fraction of the key index that is built; 0 below cluster version 9. Until it is 1, scans by prefix read all keys.',
+    'Fraction of the key index that is built. Until it is 1, scans by prefix read all keys.',
     ({ node }) => node.keyIndexRatio,
   ),
   gauge(

@@ -105,7 +105,7 @@ export interface BackupMetadata {
    * continue a backup only if the metadata before and after them has the same lineage.
    */
   readonly lineage: string
-  /** Added by the node that responds, from release 0.9 on. */
+  /** Added by the node that responds. A stored backup may lack it. */
   readonly clusterVersion?: number
   /** The cluster settings at the time of the call. */
   readonly settings: Readonly<Record<string, number>>

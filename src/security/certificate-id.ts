@@ -70,7 +70,7 @@ export class RevokedSet<Revocation extends CertificateId> {
     return [...this.bySerial.values()].flatMap((entries) => [...entries.values()])
   }
 
-  /** Returns whether any of them is new. Earlier releases stored serial numbers as typed. */
+  /** Returns whether any of them is new. A stored serial number may be as it was typed. */
   add(revocations: readonly Revocation[]): boolean {
     let isNew = false
     for (const revocation of revocations) {

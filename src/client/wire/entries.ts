@@ -123,7 +123,7 @@ export function decodeWritten(written: WireWritten): WriteResult {
   if (!written.context?.length) return { outcome, timestamp, value }
   const context = new Uint8Array(written.context)
   if (value === undefined) return { outcome, timestamp, value, context }
-  // During an upgrade, a node of release 0.15.0 returns the context of the value as the only one.
+  // A node of the previous release returns the context of the value as the only one.
   const ofValue = written.valueContext?.length ? new Uint8Array(written.valueContext) : context
   if (peekContext(ofValue)?.isUnseen) return { outcome, timestamp, value, context }
   return { outcome, timestamp, value, context, stored: { value, context: ofValue } }

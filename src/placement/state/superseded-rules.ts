@@ -1,7 +1,7 @@
 /**
- * Decides which merge rules a definition leaves. An older release of an application repeats its
+ * Decides which merge rules a definition leaves. An older version of an application repeats its
  * rules at every start, so a collection remembers the sets that it has had. Such a set may add
- * rules again, but cannot remove or change one. Adding must work, because the newer release may
+ * rules again, but cannot remove or change one. Adding must work, because the newer version may
  * have been the first to start.
  */
 import { rulesNotIn, type CollectionSpec, type StoredRule } from '../../model/collections.ts'

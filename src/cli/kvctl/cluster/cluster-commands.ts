@@ -44,7 +44,7 @@ function addFinalize(cluster: KvctlCommand): void {
     .description('permanently raise the cluster version to the highest that all nodes support')
     .option(
       '--hold',
-      'pin the current version instead, so that nodes can roll back to an older release',
+      'pin the current version instead, so that nodes can roll back to the previous release',
     )
     .option('--plan', 'show what would change without changing it')
     .epilog(

@@ -42,7 +42,7 @@ export interface DefineCollectionOptions extends KeyspaceOptions {
    */
   readonly merge?: MergeRules
   /**
-   * A `merge` that the collection has had before is taken for that of an older release of the
+   * A `merge` that the collection has had before is taken for that of an earlier version of the
    * application, and removes or changes no stored rule. This applies it nevertheless.
    * Default: false.
    */

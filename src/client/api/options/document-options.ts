@@ -92,7 +92,7 @@ export function encodeRules(rules: MergeRules, owner?: string): wire.MergeRule.$
   }
   const pairs = Object.entries<string>(rules)
   parseRules(pairs, owner)
-  // Below cluster version 15, a shard applies the first rule that matches.
+  // Without the evaluation rule `ordersRules`, a shard applies the first rule that matches.
   const encoded = pairs.map(([path, rule]) => ({ path, rule }))
   return owner === undefined ? specificFirst(encoded) : encoded
 }

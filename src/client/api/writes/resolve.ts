@@ -84,9 +84,7 @@ export async function resolveOperation(
     const { branch } = operation
     if (branch !== undefined && succeeded !== (branch === 'then')) return { outcome: 'aborted' }
     if (succeeded === false) return { outcome: 'committed', timestamp, succeeded }
-    if (pop === undefined) return { outcome: 'committed', timestamp }
-    if (elements) return { outcome: 'committed', timestamp, elements }
-    throw new RingKvError('UNIMPLEMENTED', 'this node cannot report what a pop took: upgrade it')
+    return { outcome: 'committed', timestamp, ...(elements && { elements }) }
   }
   if (outcome === OUTCOME_ABORTED) return { outcome: 'aborted' }
   throw new RingKvError(

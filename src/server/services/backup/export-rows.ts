@@ -20,7 +20,7 @@ const PAGE_MS = 4
 const SHARE_MIN = 1 / 2
 
 const MISSED_RECEIPTS =
-  'the backup would lack the receipts of offline edits: take it with release 0.16.0 or later'
+  'the backup would lack the receipts of offline edits: take it with RingKV 0.16.0 or later'
 
 /** @throws RingKvError INVALID_ARGUMENT, KEYSPACE_UNKNOWN, SNAPSHOT_TOO_OLD and routing errors */
 export async function exportRows(
