@@ -94,7 +94,7 @@ export interface MetaRow extends NewShard {
 
 /** It has a rule for large values with outlines, before the one for bare pointers. */
 export const META_FORMAT = 8
-/** Written until the replica stores outlines, which needs cluster version 15. */
+/** Written until the replica stores outlines (`hasOutlines` in base/release.ts). */
 const FORMAT_WITHOUT_OUTLINES = 7
 
 const metaWriter = new ByteWriter(1024)
