@@ -70,7 +70,7 @@ const FIELD_BYTES_MAX = 1 << 16
 /** Matches valid JSON that is a number. */
 const NUMBER = /^-?\d/
 const FRACTION_NOTICE =
-  'a fraction is stored as a document, but a whole number as an integer, which merges as a counter; --document stores every value as a document'
+  'a fraction is stored as a document, but a whole number as an integer; --document stores every value as a document'
 
 /**
  * The multiplier that turns a Unix time into microseconds, by its number of digits. From 2001 to
