@@ -5,7 +5,7 @@
 import { Server, ServerCredentials } from '@grpc/grpc-js'
 import { SERVER_OPTIONS } from '../../src/net/grpc/channel.ts'
 import type { NetEvent } from '../../src/net/grpc/net-log.ts'
-import type { VersionedContext } from '../../src/server/gateway/codec/list-codec.ts'
+import type { RequestContext } from '../../src/net/wire/request-context.ts'
 import { keyspaceId } from '../../src/base/ids.ts'
 import type { Limits } from '../../src/shard/messages/command.ts'
 
@@ -60,8 +60,7 @@ const KEYSPACES = new Map([
   ['users', { id: keyspaceId(2), partition: { kind: 'first', parts: 2, separator: ':' } as const }],
 ])
 
-export const TEST_CONTEXT: VersionedContext = {
-  view: { clusterVersion: { number: 7 } },
+export const TEST_CONTEXT: RequestContext = {
   keyspace: (name) => KEYSPACES.get(name),
   wasDropped: (name) => name === 'gone',
   limits: TEST_LIMITS,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { BackupClient } from '../../../src/client/api/admin/backup-client.ts'
-import { json, type Client } from '../../../src/client/index.ts'
+import { json, type RingKv } from '../../../src/client/index.ts'
 import { TABLE, tableBounds } from '../../../src/shard/rows/keys.ts'
 import { MemoryReader } from '../../storage/memory/memory-engine.ts'
 import { FIELD_ROWS, IndexedData } from '../rig/indexed-data.ts'
@@ -33,7 +33,7 @@ async function shortenRetention(cluster: RigCluster): Promise<void> {
 
 describe('large values with outlines', () => {
   let cluster: RigCluster
-  let kv: Client
+  let kv: RingKv
   let keys: string[]
   let contexts: Uint8Array[]
   let round = 0

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { nodeId, shardId, timestamp, type NodeId, type ShardId } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
+import { OLDEST_SERVED } from '../../../src/base/release.ts'
 import {
   NOTHING_OBSERVED,
   type Observations,
@@ -10,13 +11,22 @@ import type { PlacementMachine } from '../../../src/placement/machine.ts'
 import { LeaderBalancer } from '../../../src/server/control/leader-balancer.ts'
 import { send, started } from '../../placement/sample-commands.ts'
 
+function spreading() {
+  const machine = started()
+  const lives = machine.view.nodes().map(({ id }) => ({ node: id, boot: 0 }))
+  const to = OLDEST_SERVED
+  send(machine, { kind: 'set-cluster-version', to, software: '0.14.0', held: true, lives })
+  send(machine, { kind: 'set-settings', changes: { spreadLeaders: 1 } })
+  return machine
+}
+
 /** Each shard's leader after a few minutes. A transfer succeeds unless `rejects` returns true. */
 async function leadersAfter(
   seconds: number,
   loads: readonly ((second: number) => number)[],
   rejects: (shard: ShardId) => boolean,
 ) {
-  const machine = started()
+  const machine = spreading()
   const leaders = new Map<ShardId, NodeId>(loads.map((_, at) => [shardId(at + 1), nodeId(1)]))
   let moves = 0
   const spread = new LeaderBalancer((from, { shard, step }) => {
@@ -82,11 +92,11 @@ describe('a request to transfer leadership', () => {
   ]
 
   it('may be deferred if it only balances the load', () => {
-    assert.deepEqual(kindsOf(requests(started())), [true])
+    assert.deepEqual(kindsOf(requests(spreading())), [true])
   })
 
   it('may not be deferred by a broken leader', () => {
-    const machine = started()
+    const machine = spreading()
     const { shard, replicas } = machine.view.shards.byShard(shardId(1))!
     const { replica } = replicas.find(({ node }) => node === nodeId(1))!
     const [first] = requests(machine, { broken: new Map([[shard, [replica]]]) })
@@ -94,7 +104,7 @@ describe('a request to transfer leadership', () => {
   })
 
   it('may not be deferred by a draining node', () => {
-    const machine = started()
+    const machine = spreading()
     const request = { kind: 'drain', node: nodeId(1) } as const
     send(machine, { kind: 'task-add', at: timestamp(1), by: 'ada', request })
     assert.deepEqual(kindsOf(requests(machine)), [false])
