@@ -1,5 +1,12 @@
 import assert from 'node:assert/strict'
-import { readdirSync, renameSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { CachedBundle } from '../../src/cli/startup/cached-bundle.ts'
 import { TemporaryDirectory } from '../storage/temporary-directory.ts'
@@ -54,6 +61,15 @@ describe('a bundle that runs from its compiled code', () => {
     runWarm()
     truncateSync(cacheFile(), statSync(cacheFile()).size - 100)
     assert.equal(runWarm(), 'old')
+  })
+
+  it('replaces a cache with damaged code', () => {
+    runWarm()
+    const stored = readFileSync(cacheFile())
+    stored.write('bad', stored.lastIndexOf('old'))
+    writeFileSync(cacheFile(), stored)
+    assert.equal(runWarm(), 'old')
+    assert(!readFileSync(cacheFile()).includes('bad'))
   })
 
   it('runs without a directory, and with one that it cannot write to', () => {

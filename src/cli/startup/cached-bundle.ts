@@ -3,9 +3,11 @@
  * call, and the cache of Node.js holds only what is compiled before the program runs. This one is
  * written then too, and once more when the program has run the code that most of its runs need.
  *
- * A cache file is a line that identifies the build, a byte that says whether the code is warm, and
- * the code. V8 itself checks only its version, its flags, and the lengths of source and code.
+ * A cache file is a hash of the build and of the rest, a byte that says whether the code is warm,
+ * and the code. V8 itself checks only its version, its flags, and the lengths of source and code.
+ * Damaged code would crash it at every start.
  */
+import { createHash } from 'node:crypto'
 import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
@@ -13,10 +15,11 @@ import { Script } from 'node:vm'
 
 /** The characters of a path that fit into a file name, beside a version and a process id. */
 const NAME_LENGTH = 200
+const HASH_BYTES = 32
 
 export class CachedBundle {
   private readonly path: string
-  private readonly build: Buffer
+  private readonly build: string
   private readonly cacheFile: string | undefined
   private readonly script: Script
   private isWarm = false
@@ -28,7 +31,7 @@ export class CachedBundle {
   constructor(path: string, directory: string | undefined) {
     const { ino, size, ctimeMs } = statSync(path)
     this.path = path
-    this.build = Buffer.from(`${process.execPath} ${path} ${ino} ${size} ${ctimeMs}\n`)
+    this.build = `${process.execPath} ${path} ${ino} ${size} ${ctimeMs}\n`
     const name = process.version + path.replace(/\W/g, '-').slice(-NAME_LENGTH)
     this.cacheFile = directory === undefined ? undefined : join(directory, name)
     const cached = this.read()
@@ -54,26 +57,26 @@ export class CachedBundle {
     this.write()
   }
 
-  /** What follows the first line; undefined if the cache is missing or of another build. */
+  /** What follows the hash; undefined if the cache is missing, damaged or of another build. */
   private read(): Buffer | undefined {
     if (this.cacheFile === undefined) return undefined
     try {
       const stored = readFileSync(this.cacheFile)
-      const { length } = this.build
-      return this.build.equals(stored.subarray(0, length)) ? stored.subarray(length) : undefined
+      const rest = stored.subarray(HASH_BYTES)
+      return this.hashOf(rest).equals(stored.subarray(0, HASH_BYTES)) ? rest : undefined
     } catch {
       return undefined
     }
   }
 
-  /** Replaces the file atomically: another process may be reading it, and the host may crash. */
+  /** Replaces the file atomically: another process may be reading it. */
   private write(): void {
     if (this.cacheFile === undefined) return
-    const parts = [this.build, Buffer.of(Number(this.isWarm)), this.script.createCachedData()]
+    const rest = Buffer.concat([Buffer.of(Number(this.isWarm)), this.script.createCachedData()])
     const temporary = `${this.cacheFile}.${process.pid}`
     try {
       try {
-        writeFileSync(temporary, Buffer.concat(parts), { flush: true })
+        writeFileSync(temporary, Buffer.concat([this.hashOf(rest), rest]))
         renameSync(temporary, this.cacheFile)
       } finally {
         rmSync(temporary, { force: true })
@@ -81,5 +84,9 @@ export class CachedBundle {
     } catch {
       // For example, the disk is full. The program works without a cache.
     }
+  }
+
+  private hashOf(rest: Buffer): Buffer {
+    return createHash('sha256').update(this.build).update(rest).digest()
   }
 }
