@@ -111,7 +111,9 @@ export class SnapshotTransfer {
       const { range, limit, offset: from } = start
       const gte = Buffer.from(start.gte, 'latin1')
       const page = { ...CHUNK, gte, lt: this.ranges[range]!.lt, limit }
-      const rows = await this.snapshot.iterate({ ...page, rowsPerTrip: ROWS_PER_TRIP })
+      // A large row of 2 KiB may be followed by many of a megabyte.
+      const rowsPerTrip = gte[0] === TABLE.large ? undefined : ROWS_PER_TRIP
+      const rows = await this.snapshot.iterate({ ...page, rowsPerTrip })
       if (rows.length === 0) {
         start = this.startOf(range + 1, from)
         continue
