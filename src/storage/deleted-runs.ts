@@ -83,7 +83,8 @@ export class DeletedRuns {
     const rows = await read()
     const excessMs = clock.monotonicMs() - startMs - allowedMs(rows)
     if (excessMs > (this.slowest?.excessMs ?? 0)) {
-      this.slowest = { range: { ...range, limit: range.limit ?? rows.length + 1 }, excessMs }
+      const limit = range.limit ?? rows.length + 1
+      this.slowest = { range: { ...range, limit, bytesOf: undefined }, excessMs }
       // The engine keeps a failure for its next caller, and rejects once it is closed.
       if (!this.isWorking) this.work().catch(() => undefined)
     }

@@ -55,6 +55,8 @@ export interface ScanRange {
    * reaches it. A page has at least one row, if the range has any.
    */
   readonly maxBytes?: number | undefined
+  /** What a row counts against `maxBytes`, if not `rowBytes`: for a caller that will enlarge it. */
+  readonly bytesOf?: ((row: Row) => number) | undefined
   /** Gives every row an empty value. */
   readonly keysOnly?: boolean | undefined
   /** A hint for ranges of small rows: how many to read per round trip to the engine's threads. */

@@ -15,6 +15,7 @@ const ignore = (): void => undefined
 
 export function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]> {
   const { limit = Number.POSITIVE_INFINITY, maxBytes = Number.POSITIVE_INFINITY } = range
+  const { bytesOf = rowBytes } = range
   return new Promise((resolve, reject) => {
     const rows: Row[] = []
     let bytes = 0
@@ -34,7 +35,7 @@ export function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]>
       if (rows.length > 0 && bytes >= maxBytes) return
       row.value ??= NO_VALUE
       rows.push(row as Row)
-      bytes += rowBytes(row as Row)
+      bytes += bytesOf(row as Row)
       if (bytes >= maxBytes) iterator.destroy()
     })
     iterator.on('error', (error) => {

@@ -85,8 +85,8 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
       name: 'unread-value-fills-a-page',
       rule: 'a page is cut only by bytes that it contains, so that a scan does not mistake it for the last page',
       where: 'src/server/store/engine/joined-engine.ts',
-      find: 'room -= rowBytes(page.at(-1)!)',
-      put: 'room -= targetOf(rows[i]!.key, rows[i]!.value)?.bytes ?? rowBytes(page.at(-1)!)',
+      find: 'isComplete || room <= 0',
+      put: 'true',
       caughtBy: { tests: [JOINED] },
     },
     {

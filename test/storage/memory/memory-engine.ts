@@ -257,7 +257,7 @@ export class MemoryReader implements EngineReader {
         this.rows.scan(text(range.gte), text(range.lt), range.reverse ?? false, (key, stored) => {
           const value = range.keysOnly === true ? Buffer.alloc(0) : stored
           page.push({ key: Buffer.from(key, 'latin1'), value: copy(value) })
-          bytes += key.length + value.length
+          bytes += range.bytesOf?.(page.at(-1)!) ?? key.length + value.length
           return page.length < limit && bytes < maxBytes
         })
       }

@@ -15,6 +15,7 @@ import { isDelta, rebuiltBytes } from '../../../shard/rows/delta-rows.ts'
 import { isHistoryKey } from '../../../shard/rows/keys.ts'
 import { joined, targetBytes, targetOf } from '../../../shard/rows/large-rows.ts'
 import {
+  rangeAfter,
   rowBytes,
   type Engine,
   type EngineReader,
@@ -74,24 +75,26 @@ function joinedReader(
   }
 
   async function iterate(range: ScanRange): Promise<Row[]> {
-    const stored = await reader.iterate(range)
-    const { needsValue } = range
+    const { needsValue, limit = Infinity, maxBytes = Infinity } = range
+    const bytesOf = (row: Row): number =>
+      isNeeded(row, needsValue) ? resolvedBytes(row) : rowBytes(row)
+    const stored = await reader.iterate({ ...range, bytesOf })
     if (!stored.some((row) => isNeeded(row, needsValue))) return stored
+    const values = stored.map(({ value }) => value)
+    const needed = stored.map((row) => (isNeeded(row, needsValue) ? row : undefined))
+    const isComplete = await resolve(reader, needed, values)
+    if (!isComplete && retryInSnapshot !== undefined)
+      return retryInSnapshot((frozen) => frozen.iterate(range))
     const page: Row[] = []
+    let room = maxBytes
+    do {
+      page.push({ key: stored[page.length]!.key, value: values[page.length]! })
+      room -= rowBytes(page.at(-1)!)
+    } while (page.length < stored.length && room > 0)
+    if (isComplete || room <= 0) return page
     // A row that stays unresolved is smaller than expected, and more rows must fill the page.
-    for (let room = range.maxBytes ?? Infinity; room > 0 && page.length < stored.length;) {
-      const rows = firstRows(stored.slice(page.length), room, needsValue)
-      const values = rows.map(({ value }) => value)
-      const needed = rows.map((row) => (isNeeded(row, needsValue) ? row : undefined))
-      const isComplete = await resolve(reader, needed, values)
-      if (!isComplete && retryInSnapshot !== undefined)
-        return retryInSnapshot((frozen) => frozen.iterate(range))
-      for (let i = 0; i < rows.length && room > 0; i++) {
-        page.push({ key: rows[i]!.key, value: values[i]! })
-        room -= rowBytes(page.at(-1)!)
-      }
-    }
-    return page
+    const rest = { ...rangeAfter(range, page.at(-1)!), limit: limit - page.length, maxBytes: room }
+    return page.concat(await iterate(rest))
   }
 
   return { multiGet, iterate, get: async (key) => (await multiGet([key]))[0] }
@@ -160,19 +163,9 @@ function chainSource(reader: EngineReader): ChainSource {
 }
 
 /**
- * The rows up to and including the one that reaches `maxBytes`. A row that will be resolved counts
- * with the size of its value.
+ * The number of values up to and including the one that reaches `maxBytes`. Those of `needed` count
+ * with the size that they will have once they are resolved.
  */
-function firstRows(rows: Row[], maxBytes: number, needsValue: NeedsValue | undefined): Row[] {
-  let bytes = 0
-  const last = rows.findIndex((row) => {
-    bytes += isNeeded(row, needsValue) ? resolvedBytes(row) : rowBytes(row)
-    return bytes >= maxBytes
-  })
-  return last < 0 ? rows : rows.slice(0, last + 1)
-}
-
-/** Like `firstRows`, for values, of which those of `needed` will be resolved. Returns their number. */
 function fittingValues(
   needed: readonly (Row | undefined)[],
   values: readonly (Buffer | undefined)[],
@@ -187,6 +180,7 @@ function fittingValues(
   return last < 0 ? values.length : last + 1
 }
 
+/** A lower bound. */
 function resolvedBytes({ key, value }: Row): number {
   return targetBytes(key, value) ?? rebuiltBytes(value)
 }

@@ -39,9 +39,10 @@ describe('the joined engine, for rows with large values', () => {
   })
   afterEach(() => engine.close())
 
-  it('limits a page by the joined size, and reads no further large rows', async () => {
+  it('limits a page by the joined size, and reads no further rows', async () => {
     for (let at = 1; at <= 5; at++) await engine.write(pointing(`k${at}`, at))
     const gets = sinon.spy(stored, 'multiGet')
+    const scans = sinon.spy(stored, 'iterate')
     const pages: Buffer[][] = []
     for await (const rows of scanPages(engine, { ...tableBounds('heads'), maxBytes: 2 * BYTES })) {
       pages.push(rows.map(({ value }) => value))
@@ -54,6 +55,21 @@ describe('the joined engine, for rows with large values', () => {
       gets.args.map(([keys]) => keys.length),
       [2, 2, 1],
     )
+    assert.deepEqual(
+      (await Promise.all(scans.returnValues)).map(({ length }) => length),
+      [2, 2, 1],
+    )
+  })
+
+  it('fills a page with further rows in place of a value that is lost', async () => {
+    for (let at = 1; at <= 5; at++) await engine.write(pointing(`k${at}`, at))
+    await engine.write(new WriteBatch().delete(largeKeyFor(keyOf('k2'), timestamp(2))))
+    const keysOf = async (limit?: number): Promise<Buffer[]> => {
+      const rows = await engine.iterate({ ...tableBounds('heads'), maxBytes: 2 * BYTES, limit })
+      return rows.map(({ key }) => key)
+    }
+    assert.deepEqual(await keysOf(), ['k1', 'k2', 'k3'].map(keyOf))
+    assert.deepEqual(await keysOf(2), ['k1', 'k2'].map(keyOf))
   })
 
   it('neither reads nor counts a large value that the scan does not need', async () => {
