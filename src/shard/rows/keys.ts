@@ -110,7 +110,12 @@ export function isHistoryKey(bytes: Buffer): boolean {
  * @throws MalformedBytes if `pointing` is neither a head key nor a history key
  */
 export function largeKeyFor(pointing: Buffer, at: Timestamp): Buffer {
-  const place = isHeadKey(pointing) ? decodeHeadKey(pointing) : decodeHistoryKey(pointing)
+  if (isHeadKey(pointing)) {
+    const key = writer.reset().raw(pointing).u64be(at).finish()
+    key[0] = TABLE.large
+    return key
+  }
+  const place = decodeHistoryKey(pointing)
   return largeKey(pointing.readUInt32BE(SEGMENT_OFFSET) as Segment, place.keyspace, place, at)
 }
 

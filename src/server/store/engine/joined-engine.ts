@@ -117,7 +117,16 @@ function isNeeded({ key, value }: Row, needsValue: NeedsValue | undefined): bool
  * For each pointer or delta among `rows`, puts the full row at the same index of `values`. Returns
  * whether that succeeded for all.
  */
-async function resolve(
+function resolve(
+  reader: EngineReader,
+  rows: readonly (Row | undefined)[],
+  values: (Buffer | undefined)[],
+): Promise<boolean> {
+  const hasDeltas = rows.some((row) => row && isDeltaRow(row.key, row.value))
+  return (hasDeltas ? joinAndRebuild : join)(reader, rows, values)
+}
+
+async function joinAndRebuild(
   reader: EngineReader,
   rows: readonly (Row | undefined)[],
   values: (Buffer | undefined)[],
@@ -126,7 +135,6 @@ async function resolve(
   const deltas = rows.flatMap((row, index) =>
     row && isDeltaRow(row.key, row.value) ? [{ ...row, index }] : [],
   )
-  if (deltas.length === 0) return isJoined
   const rebuilt = await rebuildRows(chainSource(reader), deltas)
   deltas.forEach(({ index, value }, i) => (values[index] = rebuilt[i] ?? value))
   return isJoined && !rebuilt.includes(undefined)
@@ -138,13 +146,17 @@ async function join(
   rows: readonly (Row | undefined)[],
   values: (Buffer | undefined)[],
 ): Promise<boolean> {
-  const wanted = rows.flatMap((row, index) => {
+  const indexes: number[] = []
+  const keys: Buffer[] = []
+  rows.forEach((row, index) => {
     const target = row && targetOf(row.key, row.value)
-    return target ? [{ index, key: target.key }] : []
+    if (target === undefined) return
+    indexes.push(index)
+    keys.push(target.key)
   })
-  if (wanted.length === 0) return true
-  const found = await reader.multiGet(wanted.map(({ key }) => key))
-  wanted.forEach(({ index }, i) => {
+  if (keys.length === 0) return true
+  const found = await reader.multiGet(keys)
+  indexes.forEach((index, i) => {
     const large = found[i]
     if (large !== undefined) values[index] = joined(rows[index]!, large)
   })
