@@ -518,7 +518,7 @@ export class Client implements AsyncDisposable {
    * Sets the value of a key. Without `context` the put overwrites unconditionally. With the
    * `context` of an earlier read, a version written since that read is a conflict, which the
    * conflict policy resolves or rejects. A plain object is stored as a document, which merges by
-   * field. An integer merges as a counter.
+   * field. An integer that both sides changed is rejected, unless `merge` is `{ '': 'counter' }`.
    *
    * Concurrent puts of the same key may be applied in either order: await the first, or use
    * `batchPut`.

@@ -31,8 +31,7 @@ import { kindOf } from '../../net/wire/oneof.ts'
 
 /**
  * A scalar to write: text, bytes, or an integer in the signed 64-bit range. A `number` must be a
- * safe integer (`INVALID_ARGUMENT`); a `bigint` out of range throws `OVERFLOW`. Concurrent writes
- * of an integer merge as a counter: their changes add up. Keep a price or an id in a document.
+ * safe integer (`INVALID_ARGUMENT`); a `bigint` out of range throws `OVERFLOW`.
  */
 export type ScalarInput = string | Uint8Array | bigint | number
 /** A value to write: a scalar, or a list of scalars, which may have mixed types. */
