@@ -6,8 +6,9 @@
  * the start that the response reports is moved back to the time of the call. If the response is
  * lost, or no node is reachable, retries start from that time less the maximum clock skew.
  */
-import { inspect, types } from 'node:util'
+import { types } from 'node:util'
 import { backoffMs } from '../../../base/backoff.ts'
+import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes } from '../../../base/ids.ts'
 import { inTime } from '../../../base/sleep.ts'
@@ -456,7 +457,7 @@ function watchRequest(core: ClientCore, options: Options): Request {
   const isTimestamp = typeof from === 'number' && Number.isSafeInteger(from) && from > 0
   if (from !== undefined && !isTimestamp && !isToken) {
     throw invalid(
-      `from must be a token (bytes), or a number of whole microseconds, not ${inspect(from)}`,
+      `from must be a token (bytes), or a number of whole microseconds, not ${describeTyped(from)}`,
     )
   }
   // On the wire an empty token means no token, so the watch would start now.
@@ -490,7 +491,7 @@ function progressRequest({ progressIntervalMs: ms }: WatchOptions): Partial<Requ
   if (Number.isInteger(ms) && ms >= PROGRESS_INTERVAL_MS_MIN && ms <= PROGRESS_INTERVAL_MS_MAX)
     return { progressIntervalMs: ms }
   throw invalid(
-    `progressIntervalMs must be a whole number from ${PROGRESS_INTERVAL_MS_MIN} to ${PROGRESS_INTERVAL_MS_MAX}, not ${inspect(ms)}`,
+    `progressIntervalMs must be a whole number from ${PROGRESS_INTERVAL_MS_MIN} to ${PROGRESS_INTERVAL_MS_MAX}, not ${describeTyped(ms)}`,
   )
 }
 

@@ -146,4 +146,9 @@ describe('client: watches', () => {
       assert.match(String(error), /from must be a token/)
     }
   })
+
+  it('do not print the bytes of a token that went through JSON', async () => {
+    const from = JSON.parse(JSON.stringify(new Uint8Array(100))) as never
+    assert.match(String((await take(1, { from }, 10)).error), /microseconds, not an object$/)
+  })
 })
