@@ -23,7 +23,8 @@ import type { Change, ChangesPosition } from '../../src/shard/reads/changes.ts'
 import type { RowFetch } from '../../src/shard/reads/row-fetch.ts'
 import type { ScanRead } from '../../src/shard/reads/scan.ts'
 import { metaKey, tableBounds, type TABLE } from '../../src/shard/rows/keys.ts'
-import { lacksOutline, type LargeFormat } from '../../src/shard/rows/large-rows.ts'
+import type { LargeFormat } from '../../src/shard/rows/large-rows.ts'
+import { neededBySweep } from '../../src/shard/state/garbage.ts'
 import { HeadCacheBudget } from '../../src/shard/state/head-cache-budget.ts'
 import { decodeMeta, versionRanges, type MetaRow } from '../../src/shard/state/meta-row.ts'
 import { scanPages, type Engine, type Row } from '../../src/storage/engine.ts'
@@ -122,7 +123,8 @@ export class JoinedReplica {
     if (lists.every((list) => garbage.take(sweep, list)) && lists.length < limit) {
       garbage.takenAll(sweep)
     }
-    const heads = await this.engine.multiGet(garbage.requestHeads(sweep), undefined, lacksOutline)
+    const keys = garbage.requestHeads(sweep)
+    const heads = await this.engine.multiGet(keys, undefined, neededBySweep(this.index))
     garbage.fill(sweep, heads, this.index)
     garbage.finish(sweep)
     await this.flush()

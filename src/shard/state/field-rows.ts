@@ -201,24 +201,3 @@ export function deleteFieldRows(
     })
   }
 }
-
-/** Deletes the rows of a head after the batch that deletes it, given only its outline. */
-export function deleteFieldRowsLater(
-  batch: WriteBatch,
-  { segment, incarnation }: { readonly segment: Segment; readonly incarnation: string },
-  index: IndexWriter | undefined,
-  { keyspace, token, key }: HeadPosition,
-  outline: Version,
-): void {
-  if (outline.value?.type !== 'json' || !index?.fields.of(keyspace, key).length) return
-  unindexAfter(batch, {
-    key: headKey(segment, keyspace, token, key),
-    at: outline.timestamp,
-    bytes: storedBytes(outline),
-    deleteRows: (row, deletes) => {
-      const head = decodeHead(row, incarnation)
-      for (const { table, rows, expiry } of fieldRowsOf(index, { keyspace, key }, head))
-        for (const fields of rows) table.delete(deletes, segment, { keyspace, key, fields, expiry })
-    },
-  })
-}

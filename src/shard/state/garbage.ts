@@ -23,12 +23,12 @@ import {
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
-import type { Row } from '../../storage/engine.ts'
+import type { NeedsValue, Row } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import type { Version } from '../../versions/version.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
 import { elementCount } from '../../versions/indexes/overflow-rows.ts'
-import { deleteFieldRows, deleteFieldRowsLater, fieldRowsOf, type HeadRows } from './field-rows.ts'
+import { deleteFieldRows, fieldRowsOf, type HeadRows } from './field-rows.ts'
 import type { HeadCache } from './head-cache.ts'
 import type { HeadEntry } from './head-entry.ts'
 import {
@@ -40,6 +40,7 @@ import {
 } from './garbage-lists.ts'
 import {
   decodeGarbageKey,
+  decodeHeadKey,
   garbageBounds,
   garbageKey,
   headKey,
@@ -48,7 +49,7 @@ import {
   type KeyBounds,
 } from '../rows/keys.ts'
 import type { IndexWriter } from '../rows/index-writer.ts'
-import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
+import { hasOutline, pointerBy, type LargeRule } from '../rows/large-rows.ts'
 import { decodeHeadOrOutline, isOutline, storedBytes, withoutValue } from '../rows/outlines.ts'
 
 /** The earliest due time is unknown until a sweep has read the lists. */
@@ -95,8 +96,7 @@ interface HeadOutline {
   readonly version: Version | undefined
   readonly timestamp: Timestamp | undefined
   readonly valueBytes: number
-  /** Undefined = they are not known. */
-  readonly fieldRows: readonly HeadRows[] | undefined
+  readonly fieldRows: readonly HeadRows[]
 }
 
 /** A list that an engine read may not have seen yet. */
@@ -153,13 +153,9 @@ export class Sweep {
     this.keyBytes += key.length
   }
 
-  /** The rows that a head has in field indexes; undefined if it is an outline. */
-  fieldRowsOf(
-    index: IndexWriter | undefined,
-    key: Key,
-    head: Version,
-  ): readonly HeadRows[] | undefined {
-    if (isOutline(head)) return undefined
+  /** The rows that a head has in field indexes. A head that is read as an outline has none. */
+  fieldRowsOf(index: IndexWriter | undefined, key: Key, head: Version): readonly HeadRows[] {
+    if (isOutline(head)) return []
     const found = fieldRowsOf(index, { keyspace: this.keyspace, key }, head)
     for (const { rows } of found) this.fieldRows += elementCount(rows)
     return found
@@ -338,15 +334,16 @@ export class Garbage {
 
   /** Returns the keys of the head rows to read and pass to `fill`. */
   requestHeads(sweep: Sweep): Buffer[] {
-    const { heads } = this.state
     if (sweep.heads.length > 0) sweep.rewritten = new Set()
-    for (const head of sweep.heads) head.requested = !heads.has(sweep.keyspace, head.row.key)
+    for (const head of sweep.heads)
+      head.requested = this.wholeHead(sweep.keyspace, head.row.key) === undefined
     sweep.awaited = sweep.heads.filter(({ requested }) => requested)
     return sweep.awaited.map(({ key }) => key)
   }
 
   /**
-   * Supplies the next requested head rows, in order. Outlines are enough. Once the sweep is full, none is awaited.
+   * Supplies the next requested head rows, in order, as read with `neededBySweep`. Once the sweep is
+   * full, none is awaited.
    * @throws MalformedBytes if a row is corrupt
    */
   fill(sweep: Sweep, values: readonly (Buffer | undefined)[], index?: IndexWriter): void {
@@ -362,7 +359,7 @@ export class Garbage {
         version: version.value === undefined ? version : withoutValue(version),
         timestamp: version.timestamp,
         valueBytes: storedBytes(version),
-        fieldRows: isCollected ? sweep.fieldRowsOf(index, head.row.key, version) : undefined,
+        fieldRows: isCollected ? sweep.fieldRowsOf(index, head.row.key, version) : [],
       }
     })
     if (sweep.fieldRows < FIELD_ROWS_MAX) return
@@ -450,7 +447,7 @@ export class Garbage {
     const { state, writer } = this
     const { keyspace, rewritten } = sweep
     const { row, due, requested } = head
-    const entry = state.heads.peek(keyspace, row.key)
+    const entry = this.wholeHead(keyspace, row.key)
     if (entry !== undefined && sweep.fieldRows >= FIELD_ROWS_MAX) {
       writer.scheduleCheck(keyspace, row.token, row.key, row.timestamp, due)
       return
@@ -469,11 +466,11 @@ export class Garbage {
       const place = { keyspace, key: row.key }
       if (index?.covers(keyspace) === true) index.table.delete(batch, state.segment, place)
       const fieldRows = entry ? sweep.fieldRowsOf(index, row.key, version) : head.found!.fieldRows
-      if (fieldRows !== undefined) deleteFieldRows(batch, state.segment, place, fieldRows)
-      else deleteFieldRowsLater(batch, state, index, { ...place, token: row.token }, version)
+      deleteFieldRows(batch, state.segment, place, fieldRows)
       const pointer = pointerBy(state.large, present!)
       if (pointer !== undefined) batch.delete(largeKeyFor(head.key, pointer.at))
-      if (entry !== undefined) state.heads.drop(entry)
+      const cached = state.heads.peek(keyspace, row.key)
+      if (cached !== undefined) state.heads.drop(cached)
       return
     }
     const next = dueOfHead(version, due)
@@ -482,6 +479,12 @@ export class Garbage {
       () => `a head due at ${due} has the invalid next due time ${next}`,
     )
     writer.scheduleCheck(keyspace, row.token, row.key, row.timestamp, next)
+  }
+
+  /** A cached outline does not show its index rows. It is clean, so the engine has its version. */
+  private wholeHead(keyspace: KeyspaceId, key: Key): HeadEntry | undefined {
+    const entry = this.state.heads.peek(keyspace, key)
+    return isOutline(entry?.packed) ? undefined : entry
   }
 
   /**
@@ -505,6 +508,14 @@ export class Garbage {
   private forgetRecent(): void {
     if (this.sweep !== undefined || this.recent.length === 0) return
     this.recent = this.recent.filter(({ sequence }) => sequence > this.writtenUpTo)
+  }
+}
+
+/** For the read of a sweep's heads: outlines are enough, except to find the rows of field indexes. */
+export function neededBySweep(index: IndexWriter | undefined): NeedsValue {
+  return (rowKey, stored) => {
+    const { keyspace, key } = decodeHeadKey(rowKey)
+    return !hasOutline(stored) || (index?.fields.of(keyspace, key).length ?? 0) > 0
   }
 }
 

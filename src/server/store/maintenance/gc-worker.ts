@@ -21,10 +21,9 @@ import type { Segment, ShardId } from '../../../base/ids.ts'
 import { nextTurn } from '../../../base/sleep.ts'
 import { SHARDS_PER_SLICE, runSliced, type Sliced } from '../../../base/sliced.ts'
 import type { ShardMachine } from '../../../shard/machine.ts'
-import type { Garbage, Sweep } from '../../../shard/state/garbage.ts'
+import { neededBySweep, type Garbage, type Sweep } from '../../../shard/state/garbage.ts'
 import { partOfGarbageList } from '../../../shard/state/garbage-lists.ts'
 import { shardTableBounds, underShard, type KeyBounds } from '../../../shard/rows/keys.ts'
-import { lacksOutline } from '../../../shard/rows/large-rows.ts'
 import { rangeAfter, rowBytes, type Row } from '../../../storage/engine.ts'
 import { WriteBatch } from '../../../storage/write-batch.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
@@ -257,7 +256,7 @@ export class GcWorker {
       for (const { sweep } of group)
         for (const { key } of sweep.awaited.slice(0, count - keys.length)) keys.push(key)
       if (keys.length === 0) return
-      const values = await engine.multiGet(keys, READ_BYTES_MAX, lacksOutline)
+      const values = await engine.multiGet(keys, READ_BYTES_MAX, neededBySweep(keyIndex))
       const fitting = (values.length * READ_BYTES_MAX) / Math.max(1, 4 * valueBytesOf(values))
       count = Math.max(KEYS_PER_READ, Math.floor(Math.min(fitting, 4 * count, keysMax)))
       for (const { garbage, sweep } of group)
