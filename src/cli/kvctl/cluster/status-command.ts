@@ -105,7 +105,7 @@ export function printStatus(
     [
       'stale reads',
       word === 'unavailable' || word === 'unknown'
-        ? 'lag unknown: shards without a reachable leader keep falling behind'
+        ? `lag unknown${unservedProblemOf(status) ? '' : ': shards without a reachable leader keep falling behind'}`
         : `at most ${status.closedLagMs ?? 0} ms behind on this node, for shards with active writes`,
     ],
     ['reported by', `node ${status.nodeId ?? 0}, version ${status.version ?? ''}`],
