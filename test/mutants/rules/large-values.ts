@@ -155,10 +155,10 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     },
     {
       name: 'collected-outline-keeps-index-rows',
-      rule: 'the index rows of a collected head are deleted, although the sweep has only its outline',
-      where: 'src/shard/state/field-rows.ts',
-      find: "outline.value?.type !== 'json' || !index",
-      put: 'true || !index',
+      rule: 'a sweep reads the value of an indexed head, to delete its index rows',
+      where: 'src/shard/state/garbage.ts',
+      find: 'index?.fields.of(keyspace, key).length ?? 0',
+      put: '0',
       caughtBy: { tests: [OUTLINES] },
     },
     {
