@@ -33,7 +33,6 @@ const MESSAGE_BYTES_MAX = 64 << 20
 const PING_TIMEOUT_MS = 300_000
 
 const COMMON_OPTIONS: ChannelOptions = {
-  'grpc.enable_channelz': 0,
   'grpc.enable_retries': 0,
   'grpc.keepalive_time_ms': PING_INTERVAL_MS,
   'grpc.keepalive_timeout_ms': PING_TIMEOUT_MS,
@@ -66,6 +65,7 @@ export function dial(
     'grpc.use_local_subchannel_pool': 1,
     'grpc.service_config_disable_resolution': 1,
     'grpc.enable_http_proxy': 0,
+    'grpc.enable_channelz': 0,
     'grpc-node.flow_control_window': windowBytes,
     ...nameOfServer(address),
   })
