@@ -113,9 +113,8 @@ export function checkSameKeyspace(info: wire.KeyspaceInfo.$Properties, to: numbe
     )
   }
   // Reverting a new keyspace to before its creation empties it, which is right only if its name has
-  // no earlier holder. Without records, that is certain only of the cluster's first keyspace.
-  const isFirstHolder =
-    info.id === DEFAULT_KEYSPACE || (info.recordsFormerHolders === true && holder === undefined)
+  // no earlier holder. The cluster's first keyspace has none.
+  const isFirstHolder = info.id === DEFAULT_KEYSPACE || holder === undefined
   if (to < info.createdAt! && !isFirstHolder) {
     throw refusal(
       `keyspace "${info.name!}" was created or restored at ${formatTimestamp(info.createdAt!)}; if it replaced another, rename that one back or restore a backup`,

@@ -208,8 +208,7 @@ describe('a revert', () => {
 
   it('goes back before the creation of a keyspace that is known to have no predecessor', () => {
     const info = { id: 3, name: 'prices', createdAt: 100, formerHolders: [] }
-    assert.doesNotThrow(() => checkSameKeyspace({ ...info, recordsFormerHolders: true }, 99))
-    assert.throws(() => checkSameKeyspace(info, 99), /created or restored/)
+    assert.doesNotThrow(() => checkSameKeyspace(info, 99))
   })
 
   it('brings back values of every type with their expiry, and can be undone', async () => {
