@@ -14,11 +14,13 @@ type Shard = wire.ShardInfo.$Properties
 const GIB = 2 ** 30
 
 function node(id: number, more: Node = {}): Node {
+  const { liveness = 'up', intent = 'member' } = more
   return {
     id,
     address: `10.0.0.${id}:7401`,
-    liveness: 'up',
-    intent: 'member',
+    liveness,
+    intent,
+    state: intent === 'member' ? liveness : intent,
     version: '0.1.0',
     labels: { zone: ['a', 'b', 'c'][id % 3]! },
     replicas: 4,

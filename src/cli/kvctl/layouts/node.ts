@@ -106,8 +106,7 @@ function nodeData(node: Node): object {
   return {
     id: node.id,
     address: node.address,
-    // Derived here, because nodes of 0.2 and 0.3 do not send it.
-    state: node.intent === 'draining' || node.intent === 'removed' ? node.intent : node.liveness,
+    state: node.state,
     liveness: node.liveness,
     intent: node.intent,
     restsUntil: node.restsUntil || undefined,
