@@ -14,10 +14,10 @@ export async function definitionWarnings(
   keyspaces: readonly PlannedKeyspace[],
 ): Promise<string[]> {
   const warnings: string[] = []
-  for (const { name, replacedName, collections } of keyspaces) {
+  for (const { name, replacedName, source } of keyspaces) {
     if (replacedName === undefined) continue
     try {
-      for (const lost of losses(await client.collections(name), collections))
+      for (const lost of losses(await client.collections(name), source.keyspace.collections ?? []))
         warnings.push(
           `replacing ${name} drops ${lost}; define again what you still need after the restore`,
         )

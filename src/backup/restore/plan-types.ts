@@ -1,5 +1,4 @@
 /** The request, the target and the plan of a restore. */
-import type { CollectionSpec } from '../../model/collections.ts'
 import type { BackupClient } from '../../client/api/admin/backup-client.ts'
 import type { KeyspaceSource, Moment } from './moment.ts'
 
@@ -35,8 +34,6 @@ export interface PlannedKeyspace {
   /** Identifies the hidden keyspace. */
   readonly label: string
   readonly isResumed: boolean
-  /** Those of the source, without what the cluster is too old for. */
-  readonly collections: readonly CollectionSpec[]
   /** The rows to read, including superseded versions, and their stored and encoded sizes. */
   readonly rows: number
   readonly storedBytes: number

@@ -45,7 +45,6 @@ export async function planRestore(
       source,
       name,
       label,
-      collections: source.keyspace.collections ?? [],
       rows,
       rowBytes,
       storedBytes: storedBytesOf(files),

@@ -49,7 +49,6 @@ export async function restore(
     await client.importAccess({ users: [], roles: [] })
     await restoreRevocations(target, plan)
   }
-  // Before the load, because nodes of releases before 0.8 apply the size limits to imports.
   if (options.withSettings && Object.keys(plan.settings).length > 0) {
     await target.changeSettings(plan.settings)
   }
@@ -128,10 +127,10 @@ async function restoreHidden(
 async function load(
   context: LoadContext,
   { moment, retentionMsMin }: RestorePlan,
-  { source, label, rows, collections }: PlannedKeyspace,
+  { source, label, rows }: PlannedKeyspace,
 ): Promise<{ readonly hidden: ImportInfo; readonly loaded: Checkpoint }> {
   const { client, repository, progress } = context
-  const { name, partition, policy, retentionMs, quotaBytes } = source.keyspace
+  const { name, partition, policy, retentionMs, quotaBytes, collections = [] } = source.keyspace
   const rules = {
     partition,
     policy,
