@@ -145,7 +145,7 @@ export interface PeerHeartbeat {
   readonly close: boolean
   /** The placement group's recovery epoch, as far as the sender knows. */
   readonly recoveryEpoch: number
-  /** The version of the sender's cluster map; 0 = not reported. */
+  /** The version of the sender's cluster map. */
   readonly mapVersion: number
 }
 
@@ -243,10 +243,7 @@ export interface ShardReport {
   readonly shard: ShardId
   readonly leading: boolean
   readonly term: number
-  readonly appliedIndex: number
   readonly approximateBytes: number
-  readonly configEpoch: number
-  readonly rangeEpoch: number
   /**
    * The token that divides the shard's bytes in half; 0 = unknown, or all bytes are on one token.
    */
@@ -294,12 +291,12 @@ export interface StatusReport {
   readonly full: boolean
   /** If free space falls below this, the node transfers its leaderships to other nodes. */
   readonly diskReserveBytes: number
-  /** Memory that the process should not exceed; 0 = not reported. */
+  /** Memory that the process should not exceed. */
   readonly memoryLimitBytes: number
   readonly healthFlags: HealthFlags
   /** The node's alarms, such as differences found by replica checks. */
   readonly alarms: readonly ReplicaAlarm[]
-  /** Version of the node's copy of the map; 0 or missing = not reported. */
+  /** Version of the node's copy of the map; 0 or missing = it has none. */
   readonly mapVersion?: number
   /** Undefined = not measured yet. */
   readonly cpuLoad?: CpuLoad | undefined

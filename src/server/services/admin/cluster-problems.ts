@@ -92,7 +92,7 @@ export function clusterProblems({
     }
     if (healthFlags.diskStalled)
       add('disk-stalled', node, `the disk of node ${node} is stalled: writes are not completing`)
-    if (report.memoryLimitBytes > 0 && report.memoryBytes > report.memoryLimitBytes) {
+    if (report.memoryBytes > report.memoryLimitBytes) {
       const sizes = `${mib(report.memoryBytes)} of memory, its limit is ${mib(report.memoryLimitBytes)}`
       add('memory', node, `node ${node} uses ${sizes}`)
     }
