@@ -182,13 +182,11 @@ export class TransactionRunner {
 
   /**
    * Determines the outcome of an operation id, and completes the transaction if it is unfinished.
-   * @param lookupBy `list` if `participants` is the list that a prepare record carries; `keys` if
-   *   it was derived from the transaction's keys
+   * @param participants derived from the transaction's keys, not taken from a prepare record
    */
   recover(
     id: OperationId,
     participants: readonly Participant[],
-    lookupBy: 'list' | 'keys',
     deadlineMs: number,
     done: (outcome: Outcome) => void,
   ): void {
@@ -199,7 +197,7 @@ export class TransactionRunner {
     }
     execution.deadlineMs = deadlineMs
     this.deadlines.add(execution)
-    const recovery = this.recoveryOf(execution, participants, lookupBy, deadlineMs)
+    const recovery = this.recoveryOf(execution, participants, 'keys', deadlineMs)
     this.begin(execution, recovery, () => recovery.start(this.options.clock.monotonicMs()))
   }
 

@@ -188,7 +188,7 @@ export class TransactionCall {
     const tokens = [...this.request.tokens, ...former.map(({ token }) => token)]
     const participants = participantsOf(this.context.shards, tokens)
     const { transactions } = this.context.options
-    transactions.recover(id, participants, 'keys', this.deadlineMs, (outcome) => {
+    transactions.recover(id, participants, this.deadlineMs, (outcome) => {
       if (outcome.kind === 'committed') this.respondFromRecord(outcome)
       // An earlier attempt may have gone to a keyspace that this gateway did not know by the name.
       else if (this.hasLostName(mapVersion)) this.fail(unknownOutcome())

@@ -154,7 +154,7 @@ export class GatewayTransactions {
     const { tokens, pop, locations } = locateOperation(context, id, body)
     const participants = participantsOf(context.shards, tokens)
     const { transactions } = context.options
-    transactions.recover(id, participants, 'keys', deadlineMs, (outcome) => {
+    transactions.recover(id, participants, deadlineMs, (outcome) => {
       if (outcome.kind === 'unknown') {
         context.respondError(from, request.id, unknownOutcome(), id)
         return
