@@ -63,15 +63,6 @@ export type StepError =
   /** This replica is passive and the message concerns an election, or the replica is retired. */
   | 'passive'
 
-/** Error texts, worded as in etcd/raft. */
-export const STEP_ERROR_TEXTS: Readonly<Record<StepError, string>> = {
-  'proposal-dropped': 'raft proposal dropped',
-  'peer-not-found': 'raft: cannot step as peer not found',
-  'local-message': 'raft: cannot step raft local message',
-  'wrong-replica': 'raft: message for another replica',
-  passive: 'raft: the replica is passive',
-}
-
 /**
  * Why a proposal was rejected. After `uncommitted-limit`, retry once some proposals have been
  * applied.

@@ -32,8 +32,7 @@ export interface Credentials extends TlsMaterial {
   readonly serial: string
   /** See `certificateIdOf`. */
   readonly fingerprint: string
-  readonly expiresMs: number
-  /** `expiresMs` as an ISO 8601 date. */
+  /** The certificate's expiry, as an ISO 8601 date. */
   readonly expires: string
   /** The lifetime of this certificate, of its intermediate CAs and of each trusted CA. */
   readonly expiries: readonly Expiry[]
@@ -66,7 +65,6 @@ export function readCredentials(files: CredentialFiles, nowMs: number): Credenti
     key,
     name: commonNameOf(own),
     ...certificateIdOf(own),
-    expiresMs,
     expires: new Date(expiresMs).toISOString(),
     expiries: [
       { of: 'certificate', ...lifetimeOf(own) },

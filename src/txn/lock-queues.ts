@@ -123,11 +123,6 @@ export class LockQueues<Command> {
     return this.byteCount
   }
 
-  /** When `expire` may have something to do; `Infinity` = never. */
-  get wakeAtMs(): number {
-    return this.deadlineMs
-  }
-
   /**
    * The holder that a new command must wait for at this key even if no lock blocks it; undefined if
    * the key has no queue.

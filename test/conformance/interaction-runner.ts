@@ -8,7 +8,6 @@ import {
   APPLY_THREAD,
   encodeConfChange,
   message,
-  STEP_ERROR_TEXTS,
   type ConfChangeTransition,
   type Entry,
   type Message,
@@ -21,6 +20,15 @@ import { DirectiveError } from './directive-error.ts'
 import { LOG_LEVELS, Output, type LogLevel } from './output.ts'
 import { ROLE_NAMES, showEntry, showMessage } from './render.ts'
 import { ScriptNode } from './script-node.ts'
+
+/** Error texts, worded as in etcd/raft. */
+const STEP_ERROR_TEXTS = {
+  'proposal-dropped': 'raft proposal dropped',
+  'peer-not-found': 'raft: cannot step as peer not found',
+  'local-message': 'raft: cannot step raft local message',
+  'wrong-replica': 'raft: message for another replica',
+  passive: 'raft: the replica is passive',
+}
 
 const ELECTION_TICKS = 3
 const NO_BYTES = new Uint8Array(0)

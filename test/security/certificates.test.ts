@@ -154,7 +154,7 @@ describe('certificates', () => {
     writeFileSync(key, newKey)
     credentials.reload()
     assert.equal(said[1], 'renewed')
-    assert.equal(credentials.current.expiresMs, NOW_MS + 30 * DAY_MS)
+    assert.equal(credentials.current.expires, new Date(NOW_MS + 30 * DAY_MS).toISOString())
   })
 })
 

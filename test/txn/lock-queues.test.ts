@@ -217,13 +217,12 @@ describe('lock wait queues', () => {
       queues.wait(waiter('late', undefined, 1, 500), 'k1', H)
       queues.wait(waiter('a', undefined, 1, 700), 'k1', H)
       queues.wait(waiter('later', undefined, 1, 500), 'k2', H)
-      assert.equal(queues.queues.wakeAtMs, 500)
       assert.deepEqual(queues.queues.expire(499), [])
       assert.deepEqual(
         queues.queues.expire(500).map(({ command }) => command),
         ['late', 'later'],
       )
-      assert.equal(queues.queues.wakeAtMs, 700)
+      assert.deepEqual(queues.queues.expire(699), [])
       assert.deepEqual(queues.release('h'), ['a'])
     })
 
