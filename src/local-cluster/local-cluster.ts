@@ -1,6 +1,7 @@
 /** Starts and stops the nodes of a local cluster. A dead node is reported, not restarted. */
 import { realClock, realScheduler } from '../base/real-time.ts'
 import { CliError, EXIT_FAILED } from '../base/exit.ts'
+import { sleep } from '../base/sleep.ts'
 import type { AdminClient } from '../client/api/admin/admin-client.ts'
 import type { wire } from '../net/wire/protobuf.ts'
 import { DevNode, type Inherited, type NodeExit } from './dev-node.ts'
@@ -36,7 +37,7 @@ export class LocalCluster {
       node.start(kvd, inherited)
       while (!node.isMember) {
         if (this.hasFailed() || realClock.monotonicMs() > giveUpAt) return
-        await new Promise<void>((wake) => realScheduler.after(POLL_MS, wake))
+        await sleep(realScheduler, POLL_MS)
       }
     }
   }
@@ -67,7 +68,7 @@ export class LocalCluster {
               `(${status.text}); see the logs in ${this.plan.data}`,
           )
         }
-        await new Promise<void>((wake) => realScheduler.after(POLL_MS, wake))
+        await sleep(realScheduler, POLL_MS)
       }
     } finally {
       for (const admin of admins) admin.close()

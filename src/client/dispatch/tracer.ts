@@ -11,7 +11,7 @@ export interface Exchange {
   respondedMs?: number
   /** The error code of the response; empty if it succeeded. */
   error?: string
-  /** Undefined if the node is too old to trace, or has rejected the request on arrival. */
+  /** Undefined if the node has rejected the request on arrival. */
   trace?: wire.Span.$Properties | undefined
 }
 
