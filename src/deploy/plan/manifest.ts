@@ -21,7 +21,7 @@ export interface Build {
   readonly newest: number
 }
 
-/** What `npm run package` adds to the `package.json` of the checkout. */
+/** @internal What `npm run package` adds to the `package.json` of the checkout. */
 export const OWN_MANIFEST = {
   version: VERSION,
   clusterVersions: { oldest: OLDEST_SERVED, newest: RELEASE.supported.newest },
