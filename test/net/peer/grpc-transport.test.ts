@@ -26,6 +26,7 @@ import {
   type NodeId,
   type ShardId,
 } from '../../../src/base/ids.ts'
+import { OLDEST_SERVED } from '../../../src/base/release.ts'
 import { retryAfterMsOf } from '../../../src/net/wire/error-codec.ts'
 import { requestJoin } from '../../../src/net/peer/join-client.ts'
 import { http2ServersOf } from '../../../src/net/grpc/grpc-internals.ts'
@@ -1368,7 +1369,7 @@ describe('grpc transport', () => {
       }
       watcher.push(update)
       await until(() => seen.length === 1)
-      assertSameFields(seen, [update])
+      assertSameFields(seen, [{ ...update, oldestServed: OLDEST_SERVED }])
       cancelled.abort()
       await watching
       await until(() => watcher.cancelled.aborted)
