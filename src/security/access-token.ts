@@ -1,7 +1,6 @@
 /**
  * Access tokens, with which a user authenticates instead of a certificate. A token is a set of
- * claims signed with HMAC-SHA256, so any node can verify it locally. The format is in
- * docs/internals/formats.md.
+ * claims signed with HMAC-SHA256, so any node can verify it locally.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { RingKvError } from '../base/errors.ts'
