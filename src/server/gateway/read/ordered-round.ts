@@ -245,10 +245,11 @@ function indexBuilding(title: string, progress: number | undefined): RingKvError
   return rejectionError('INDEX_BUILDING', message, { retryAfterMs: BUILDING_RETRY_MS })
 }
 
+/** With the spread first, Node.js 20 would give every row a hidden class of its own. */
 function placedRows({ rows, positions }: OrderedReply): readonly PlacedRow[] {
   return positions === undefined
     ? rows
-    : rows.map((row, at) => ({ ...row, position: positions[at]! }))
+    : rows.map((row, at) => ({ position: positions[at]!, ...row }))
 }
 
 /** The part of the range that a scan visits up to `key`, inclusive. */
