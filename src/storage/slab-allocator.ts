@@ -10,10 +10,12 @@
 import { assert } from '../base/assert.ts'
 
 /**
- * A string longer than the slab size divided by this gets a dedicated buffer, which limits wasted
- * space.
+ * A string longer than the slab size divided by this gets a dedicated buffer. A value that makes up
+ * most of it can then be kept as a view, while a view of a slab would have to be copied again.
  */
-const DEDICATED_DIVISOR = 4
+const DEDICATED_DIVISOR = 32
+/** A buffer holds little else if it is larger than its string by at most this fraction. */
+const SLACK_SHARE = 0.25
 
 export interface Slab {
   readonly bytes: Uint8Array
@@ -29,7 +31,7 @@ export interface SlabCopy {
 
 /** Whether the buffer behind `data` holds little else. */
 function ownsItsMemory(data: Uint8Array): boolean {
-  return data.buffer.byteLength - data.length <= data.length / DEDICATED_DIVISOR
+  return data.buffer.byteLength - data.length <= data.length * SLACK_SHARE
 }
 
 export class SlabAllocator {

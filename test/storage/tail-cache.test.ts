@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { retainsLittle } from '../../src/base/gather-list.ts'
 import { CachedTail, TailCache } from '../../src/storage/tail-cache.ts'
 
 const CACHE_BYTES = 2 ** 20
@@ -17,7 +18,7 @@ async function heldBytes(buffers: readonly WeakRef<ArrayBufferLike>[]): Promise<
 }
 
 describe('tail cache memory', () => {
-  for (const bytes of [4_000, 100_000]) {
+  for (const bytes of [400, 4_000, 100_000]) {
     it(`retains no more than it accounts for with entries of ${bytes} bytes, however they are removed`, async () => {
       const cache = new TailCache(CACHE_BYTES)
       const tail = new CachedTail(cache)
@@ -33,4 +34,15 @@ describe('tail cache memory', () => {
       assert.equal(tail.get(495)?.data.length, bytes)
     })
   }
+
+  it('copies an entry with a large value so that apply can keep a view of the value', () => {
+    const tail = new CachedTail(new TailCache(32 * CACHE_BYTES))
+    const frame = Buffer.alloc(50_000, 'entry')
+    for (const [index, bytes] of [3_000, 16_000].entries()) {
+      const data = frame.subarray(0, 100 + bytes)
+      tail.push({ term: 1, index, type: 'normal', data })
+      assert.deepEqual(tail.get(index)!.data, data)
+      assert.ok(retainsLittle(tail.get(index)!.data.subarray(100)), `${bytes} bytes`)
+    }
+  })
 })
