@@ -106,7 +106,7 @@ export class LogReclaim {
     await this.rewriteAndFree(generation)
     await reader.waitForReads(generation)
     if (this.stopped) return false
-    await wal.freeOldest()
+    await wal.freeOldest(this.options.maxBytes)
     return true
   }
 

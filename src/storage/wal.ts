@@ -147,12 +147,13 @@ export class Wal {
   /**
    * Frees the oldest file, which must not be the current one. The caller must have durably ensured
    * that nothing in it is needed, and no read of it may be in flight.
+   * @param maxBytes the log's budget, within which freed files are kept for recycling
    */
-  async freeOldest(): Promise<void> {
+  async freeOldest(maxBytes: number): Promise<void> {
     assert(this.live.length > 1, 'the current log file cannot be freed')
     const file = this.live.shift()!
     try {
-      await this.files.free(file)
+      await this.files.free(file, Math.max(0, maxBytes - this.totalBytes))
     } catch (error) {
       throw this.fail(logWriteFailed(file.path, error))
     }
