@@ -63,7 +63,7 @@ const CASES: Readonly<Record<string, Case>> = {
 
 /** The bytes that an operation may copy and allocate, for each byte of a value of this size. */
 const COPY_LIMITS = [
-  { bytes: 16_000, put: { copied: 14, allocated: 5.5 }, get: { copied: 1.5, allocated: 0.5 } },
+  { bytes: 16_000, put: { copied: 9, allocated: 2.5 }, get: { copied: 1.5, allocated: 0.5 } },
   { bytes: 1_000_000, put: { copied: 7.5, allocated: 1.5 }, get: { copied: 1.5, allocated: 0.5 } },
 ]
 /** Each replica copies a put to its log and its engine, so a lower count would be incomplete. */
