@@ -736,7 +736,10 @@ export class Injector {
   private newNode(settings: Settings): SupervisedNode {
     const address = `127.0.0.1:${7401 + this.nodes.length}`
     const contacts = this.staying.map(({ node }) => node.address)
-    return this.take(this.options.cluster.addJoiningNode(address, contacts, settings))
+    const { cluster } = this.options
+    const node = cluster.addJoiningNode(address, contacts, settings)
+    node.release = cluster.all[0]!.release
+    return this.take(node)
   }
 
   /** The request and the join race, so either may come first. */
