@@ -23,7 +23,7 @@ export async function statusOf(admin: AdminClient): Promise<wire.StatusResponse>
   return status
 }
 
-/** The problem that keeps the whole cluster from serving this release's clients, if there is one. */
+/** The problem that keeps the whole cluster from serving this release's clients, if any. */
 export function unservedProblemOf({ problems }: Status): wire.Problem.$Properties | undefined {
   return problems?.find(({ kind }) => kind === 'migrating' || kind === 'too-old')
 }

@@ -1,7 +1,8 @@
 /**
  * What only older log entries need in the evaluation of a put or delete. Each row names a rule of
- * migrations/shard-entries.ts, and replaces the functions of write-rules.ts for entries from before that
- * rule. The rows are in the order of their releases, and their results must never change.
+ * migrations/shard-entries.ts, and replaces the functions of write-rules.ts for entries from
+ * before that rule. The rows are in the order of their releases, and their results must never
+ * change.
  */
 import { mayHaveExpired } from '../versions/deletions.ts'
 import { byEvaluation } from './shard-entries.ts'

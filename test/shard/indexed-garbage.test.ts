@@ -1,4 +1,4 @@
-/** A sweep finds the index rows of large documents itself, because all shards wait for its batch. */
+/** A sweep finds the index rows of large documents itself, since all shards wait for its batch. */
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp } from '../../src/base/ids.ts'
 import { decodeBatch } from '../../src/shard/entries/command-codec.ts'

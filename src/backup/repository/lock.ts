@@ -22,7 +22,8 @@ const HOLDER = z.object({
   host: z.string(),
   pid: z.int().min(1),
   /**
-   * Where `pid` is valid, since containers and machines can share a host name. A stored lock may lack it.
+   * Where `pid` is valid, since containers and machines can share a host name. A stored lock may
+   * lack it.
    */
   pidNamespace: z.string().optional(),
   command: z.string(),

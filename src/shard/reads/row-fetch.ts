@@ -10,8 +10,8 @@
  * itself.
  *
  * A head that is stored with its outline (rows/outlines.ts) arrives as that, unless its value is
- * requested. A fetch keeps values only while its owner has room for them. Beyond that it is *partial*: it has
- * the outlines of heads, and may lack versions and ranges.
+ * requested. A fetch keeps values only while its owner has room for them. Beyond that it is
+ * *partial*: it has the outlines of heads, and may lack versions and ranges.
  */
 import { assert } from '../../base/assert.ts'
 import type { Key, KeyRef, KeyspaceId, Timestamp, Token } from '../../base/ids.ts'

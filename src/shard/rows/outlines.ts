@@ -3,8 +3,8 @@
  * read, to evaluate a condition on the version, and to delete or overwrite it. Code that reads the
  * value of an outline fails an assertion, so it cannot compute a result that differs by replica.
  *
- * The head row of a large version holds its outline (large-rows.ts), so those operations do not read
- * the value. An entry that has no room for other values makes outlines of them too.
+ * The head row of a large version holds its outline (large-rows.ts), so those operations do not
+ * read the value. An entry that has no room for other values makes outlines of them too.
  *
  * An outline may have an *excerpt*: the start of the value, as a conflict's explanation shows it.
  */

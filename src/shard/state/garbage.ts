@@ -342,8 +342,8 @@ export class Garbage {
   }
 
   /**
-   * Supplies the next requested head rows, in order, as read with `neededBySweep`. Once the sweep is
-   * full, none is awaited.
+   * Supplies the next requested head rows, in order, as read with `neededBySweep`. Once the sweep
+   * is full, none is awaited.
    * @throws MalformedBytes if a row is corrupt
    */
   fill(sweep: Sweep, values: readonly (Buffer | undefined)[], index?: IndexWriter): void {
@@ -511,7 +511,7 @@ export class Garbage {
   }
 }
 
-/** For the read of a sweep's heads: outlines are enough, except to find the rows of field indexes. */
+/** For the read of a sweep's heads: outlines suffice, except to find the rows of field indexes. */
 export function neededBySweep(index: IndexWriter | undefined): NeedsValue {
   return (rowKey, stored) => {
     const { keyspace, key } = decodeHeadKey(rowKey)

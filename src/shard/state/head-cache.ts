@@ -329,7 +329,7 @@ export class HeadCache {
     this.pinnedEntries.push(entry)
   }
 
-  /** Unpins all entries and evicts dropped values, once the log entry that needed them is applied. */
+  /** Unpins all entries and evicts dropped values, once the entry that needed them is applied. */
   unpin(): void {
     for (const entry of this.pinnedEntries) entry.pinned = false
     this.pinnedEntries = []

@@ -199,7 +199,7 @@ export class ShardState {
     return isCollected(head, this.gcPoint(keyspace))
   }
 
-  /** Whether the head is an outline whose value can be read. That of a collected one may be gone. */
+  /** Whether the head is an outline whose value can be read. A collected head's may be gone. */
   lacksValue(entry: HeadEntry): boolean {
     return isOutline(entry.packed) && !this.isCollected(entry.keyspace, entry.version!)
   }

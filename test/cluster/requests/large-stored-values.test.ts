@@ -131,7 +131,7 @@ for (const hasOutlines of [true, false])
         assert.deepEqual(errors, [])
         cluster.assertHealthy()
         const { effect } = testCase.action
-        // An edit holds what it rewrites and a get what it returns, within limits that do not scale.
+        // An edit holds what it rewrites and a get what it returns, within fixed limits.
         const isHeld = effect === 'edit' || ('build' in testCase.action && effect === 'read')
         const produced = isHeld && testCase.action.kind !== 'condition' ? count * VALUE_BYTES : 0
         // Other reads are served without the log, and so without apply.

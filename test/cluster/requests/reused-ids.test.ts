@@ -286,7 +286,8 @@ describe('an operation id that is used for a second request', () => {
     await start()
     const identify = sinon.stub(GatewayContext.prototype, 'identify')
     identify.callsFake(function (this: GatewayContext, ...request) {
-      const { requestHash: _, ...identity } = identify.wrappedMethod.apply(this, request)
+      const identity = { ...identify.wrappedMethod.apply(this, request) }
+      delete identity.requestHash
       return identity
     })
     const sent = []

@@ -303,7 +303,7 @@ function hasReceipts({ core }: Call): boolean {
   return hasFeature({ clusterVersion }, 'offlineReceipts')
 }
 
-/** Asks a node, since the routes may lag. One without receipts would ignore the ids of the edits. */
+/** Asks a node, since the routes may lag. One without receipts would ignore the edits' ids. */
 async function requireReceipts(call: Call): Promise<void> {
   const number = await read(call, { begin: {} }, undefined, ({ begin }) => begin!.clusterVersion!)
   requireFeature(

@@ -35,7 +35,7 @@ export interface JoinOptions {
   readonly scheduler: Scheduler
   /** Generates 128 random bits, as 32 hexadecimal digits. */
   readonly newClusterId: () => string
-  /** Sends a join request to an address; rejects if no node responds there, or with a `FatalError`. */
+  /** Sends a join request; rejects if no node responds at the address, or with a `FatalError`. */
   readonly requestJoin: (address: string, request: JoinRequest) => Promise<JoinResponse>
   /**
    * Listens on the node's address during the join, and resolves to a function that stops listening.

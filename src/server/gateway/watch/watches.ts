@@ -31,7 +31,7 @@ const PROGRESS_RESPONSES_PER_TICK = 256
 const TICKS_FOR_ALL = 32
 /** A watch is removed when its client has not polled for this long, in milliseconds. */
 const IDLE_TIMEOUT_MS = 30_000
-/** A client that leaves within this many milliseconds after the node was cut off has failed over. */
+/** A client that leaves within this time after the node was cut off has failed over. */
 const FAILOVER_MS = 15_000
 /** Bytes of one range in a resume token. */
 const TOKEN_RANGE_BYTES = 13
