@@ -45,7 +45,13 @@ import { aBatch, aCommand, aRead, aReadReply, aReply } from '../../shard/arbitra
 import { KEYSPACE } from '../../shard/replica.ts'
 import { oneOf, samplesOf, type Decoder, type Target } from '../target.ts'
 import { sampleContexts, sampleRows } from './shard-rows.ts'
-import { decodeOutline, valueBytesIn } from '../../../src/shard/rows/outlines.ts'
+import {
+  decodeHeadOrOutline,
+  decodeOutline,
+  decodeValueRow,
+  encodeOutlineRow,
+  valueBytesIn,
+} from '../../../src/shard/rows/outlines.ts'
 
 const aConfChange: fc.Arbitrary<ConfChange> = fc.record({
   transition: fc.constantFrom('auto', 'implicit', 'explicit'),
@@ -58,6 +64,12 @@ const aConfChange: fc.Arbitrary<ConfChange> = fc.record({
   ),
   context: fc.uint8Array({ maxLength: 9 }),
 })
+
+function headsWithValues() {
+  return sampleRows(tableBounds('heads'))
+    .filter(({ key, value }) => !targetOf(key, value) && valueBytesIn(value) > 0)
+    .map(({ value }) => value)
+}
 
 function coded<T>(
   arbitrary: fc.Arbitrary<T>,
@@ -113,6 +125,26 @@ export const SHARD_TARGETS: readonly Target[] = [
   rows('heads', 'value', decodeOutline, (bytes) =>
     valueBytesIn(bytes) > 0 ? decodeOutline(bytes, INCARNATION).timestamp : undefined,
   ),
+  {
+    name: 'a head row with an outline',
+    covers: [decodeHeadOrOutline],
+    form: 'bytes',
+    sample: (random) => {
+      const row = oneOf(random, headsWithValues())
+      return encodeOutlineRow(decodeHead(row, INCARNATION), valueBytesIn(row), INCARNATION)
+    },
+    decode: (bytes) => decodeHeadOrOutline(bytes, INCARNATION),
+  },
+  {
+    name: 'the row with the value of an outline',
+    covers: [decodeValueRow],
+    form: 'bytes',
+    sample: () => headsWithValues()[0],
+    decode: (bytes) => {
+      const at = decodeHead(headsWithValues()[0], INCARNATION).timestamp
+      return decodeValueRow(bytes, at, INCARNATION)
+    },
+  },
   {
     name: 'stored heads',
     covers: [decodeStoredHeads],

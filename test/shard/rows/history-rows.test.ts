@@ -48,8 +48,8 @@ describe('history rows', () => {
         const read = rows.flatMap((row) => decodeHistoryRow(row, INCARNATION))
         assert.deepEqual(read, versions)
         // A row is small unless a single large version made it large.
-        for (const row of rows) assert(row.length < 3072 + 5000 + 100)
-        assert(rows.length <= 1 + chosen.reduce((sum, size) => sum + size + 60, 0) / 3072)
+        for (const row of rows) assert(row.length < 1536 + 5000 + 100)
+        assert(rows.length <= 1 + chosen.reduce((sum, size) => sum + size + 60, 0) / 1536)
       }),
     )
   })
