@@ -23,7 +23,6 @@ import { DeletedRuns } from './deleted-runs.ts'
 import { withDescriptorRetry } from './descriptor-retry.ts'
 import {
   BLOB_MIN_BYTES,
-  KEYS_PER_READ_BATCH,
   type Engine,
   type EngineSnapshot,
   type Row,
@@ -39,6 +38,7 @@ import {
 } from './rocks-compaction.ts'
 import { InfoLog } from './rocks-info-log.ts'
 import { collectRows } from './rocks-iterator.ts'
+import { ReadBatcher } from './rocks-read-batcher.ts'
 import { repairWriteAheadFiles, syncWriteAheadFiles } from './rocks-wal.ts'
 import { awaitRoom, NATIVE_MEMTABLES_MAX, probeWrite } from './rocks-write-stall.ts'
 import type { WriteBatch } from './write-batch.ts'
@@ -133,52 +133,15 @@ function openError(path: string, error: unknown): FatalError {
   })
 }
 
-/**
- * Batches concurrent gets into one round trip to the thread pool, which costs as much as reading
- * five keys. The batch is submitted in a microtask, by which time all requests of one network frame
- * have added their keys.
- */
-class ReadBatcher {
-  private readonly database: RocksDB
-  private open: ReturnType<RocksDB['read']> | undefined
-  private keys = 0
-
-  constructor(database: RocksDB) {
-    this.database = database
-  }
-
-  /** The keys of one call stay together, so they are read from one state. */
-  add(keys: readonly Buffer[]): Promise<Buffer | null>[] {
-    if (keys.length === 0) return []
-    const batch = (this.open ??= this.begin())
-    const values = keys.map((key) => batch.get(key))
-    this.keys += keys.length
-    if (this.keys >= KEYS_PER_READ_BATCH) this.submit()
-    return values
-  }
-
-  private begin(): ReturnType<RocksDB['read']> {
-    queueMicrotask(() => this.submit())
-    return this.database.read({ capacity: KEYS_PER_READ_BATCH, autoDestroy: true })
-  }
-
-  private submit(): void {
-    // A failure also rejects the gets that it concerns.
-    this.open?.flush().catch(() => undefined)
-    this.open = undefined
-    this.keys = 0
-  }
-}
-
 class RocksReader {
   protected readonly database: RocksDB
   protected readonly gate: CallGate
-  private readonly gets: ReadBatcher
+  protected readonly gets: ReadBatcher
 
   constructor(database: RocksDB, gate: CallGate) {
     this.database = database
     this.gate = gate
-    this.gets = new ReadBatcher(database)
+    this.gets = new ReadBatcher(database, gate)
   }
 
   async get(key: Buffer): Promise<Buffer | undefined> {
@@ -187,13 +150,7 @@ class RocksReader {
   }
 
   multiGet(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
-    return this.gate.run('get', async () => {
-      const values = await withDescriptorRetry(
-        () => Promise.all(this.gets.add(keys)),
-        systemScheduler,
-      )
-      return values.map((value) => value ?? undefined)
-    })
+    return this.gets.add(keys)
   }
 
   iterate(range: ScanRange): Promise<Row[]> {
@@ -331,6 +288,7 @@ class RocksEngine extends RocksReader implements Engine {
   }
 
   close(): Promise<void> {
+    this.gets.submit()
     this.closed ??= this.gate
       .drain()
       .then(() => this.database.close())
@@ -354,6 +312,7 @@ class RocksSnapshot extends RocksReader implements EngineSnapshot {
   }
 
   close(): Promise<void> {
+    this.gets.submit()
     this.closed ??= this.database.close()
     return this.closed
   }
