@@ -5,7 +5,7 @@
  * Requires etcd 3.5 or newer on the PATH, and without `--page-cache` also root and the `memory`
  * controller of cgroups v1 or v2.
  */
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { ETCD_NEEDED, installedEtcd } from './compare/etcd-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
 import { inTurns, runBlock, titleOf, type Block, type Measure } from './compare/measure.ts'
@@ -24,7 +24,10 @@ const flags = parseFlags('disk', {
   keys: [340_000, 'keys to load'],
   valueBytes: [3_000, 'size of each value'],
   mib: [512, 'memory and page cache per server'],
-  pageCache: [false, 'do not limit the page cache, so that only the caches of the stores miss'],
+  pageCache: [
+    false,
+    'keep all files in the page cache, so that only the caches of the stores miss',
+  ],
   rounds: [4, 'runs per store and workload'],
   seconds: [5, 'measured duration of each run'],
   against: ['', 'another built checkout to compare with; without --publish, instead of etcd'],
@@ -58,6 +61,12 @@ function evictFromPageCache(directory: string): void {
   execFileSync('find', [directory, '-type', 'f', '-exec', ...evict, ';'])
 }
 
+/** A kernel may reclaim idle pages even if memory is free. */
+function fillPageCache(directory: string): void {
+  // It fails if a compaction deletes a file meanwhile, and still reads the others.
+  spawnSync('find', [directory, '-type', 'f', '-exec', 'cat', '{}', '+'], { stdio: 'ignore' })
+}
+
 async function prepare(system: LoadableSystem): Promise<void> {
   console.error(`loading ${system.name}`)
   await system.load(keys, valueBytes)
@@ -77,6 +86,7 @@ async function prepare(system: LoadableSystem): Promise<void> {
 
 async function takeTurn(system: LoadableSystem, measure: Measure): Promise<Turn> {
   const readBytes = (): number => sum(system.pids.map(diskReadBytes))
+  if (flags.pageCache) fillPageCache(system.directory)
   const before = readBytes()
   const block = await runBlock(system, measure, flags.seconds * 1000)
   console.error(`${titleOf(measure)}, ${system.name}: ${shown(block.rate)}/s`)
