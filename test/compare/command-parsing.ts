@@ -66,7 +66,11 @@ export async function* parsing(root: string): Cases {
       command.exitOverride().configureOutput({ writeOut: () => {}, writeErr: () => {} })
       // Commander has no public way to tell whether a command with subcommands has its own action.
       const { _actionHandler: action } = command as unknown as { _actionHandler: unknown }
-      if (action !== null) command.action(() => void (parsed = parsedBy(command)))
+      const record = (): void => void (parsed = parsedBy(command))
+      // kvctl checks its words once more when it opens a session, so only the session is replaced.
+      Object.assign(command, { runCommand: record })
+      const { inSession = record } = command as Command & { inSession?: () => void }
+      if (action !== null) command.action(() => inSession.call(command))
       // Help is slow to format, and a group of commands prints it for most lines.
       command.helpInformation = () => ''
     }
