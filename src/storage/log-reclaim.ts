@@ -106,7 +106,7 @@ export class LogReclaim {
     await this.rewriteAndFree(generation)
     await reader.waitForReads(generation)
     if (this.stopped) return false
-    await wal.freeOldest(this.options.maxBytes)
+    await wal.freeOldest()
     return true
   }
 

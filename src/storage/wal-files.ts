@@ -66,8 +66,8 @@ export interface WalFilesOptions {
 
 export class WalFiles {
   private readonly options: WalFilesOptions
-  /** Paths of the normal-sized files that can be recycled. */
-  private readonly idle: string[] = []
+  /** Path of a normal-sized file that can be recycled. */
+  private idle: string | undefined
   /** Files for future frames, in order of generation. At most one is still being created. */
   private readonly ready: Promise<WalFile>[] = []
   private salt: number
@@ -100,7 +100,7 @@ export class WalFiles {
       else if (name.endsWith(TEMP_SUFFIX)) await fileSystem.unlink(path)
       else if (name.endsWith(IDLE_SUFFIX)) {
         const bytes = await this.sizeOf(path)
-        if (this.idle.length === 0 && bytes === fileBytes) this.idle.push(path)
+        if (this.idle === undefined && bytes === fileBytes) this.idle = path
         else await fileSystem.unlink(path)
       }
     }
@@ -142,19 +142,15 @@ export class WalFiles {
     )
   }
 
-  /**
-   * Frees the oldest file. No read of it may be in flight. A log that has reached its budget frees
-   * most of its files at once, and would have to zero-fill as many again if it kept only one.
-   * @param spareBytes the space that idle files other than the first may take
-   */
-  async free(file: WalFile, spareBytes: number): Promise<void> {
+  /** Frees the oldest file. No read of it may be in flight. */
+  async free(file: WalFile): Promise<void> {
     const { fileSystem, directory, fileBytes } = this.options
     await file.file.close()
-    if (this.idle.length * fileBytes <= spareBytes && file.bytes === fileBytes) {
+    if (this.idle === undefined && file.bytes === fileBytes) {
       const path = this.pathOf(file.generation, IDLE_SUFFIX)
       await fileSystem.rename(file.path, path)
       await fileSystem.syncDirectory(directory)
-      this.idle.push(path)
+      this.idle = path
     } else {
       await fileSystem.unlink(file.path)
       await fileSystem.syncDirectory(directory)
@@ -223,15 +219,16 @@ export class WalFiles {
     const { fileSystem, directory, fileBytes } = this.options
     do {
       await this.sleep(FULL_DISK_RETRY_MS)
-      if (this.closing || (this.idle.length > 0 && bytes === fileBytes)) return
+      if (this.closing || (this.idle !== undefined && bytes === fileBytes)) return
     } while ((await fileSystem.freeBytes(directory)) < bytes)
   }
 
   private async tryCreate(generation: number, bytes: number): Promise<WalFile> {
     const { fileSystem, directory } = this.options
     const path = this.pathOf(generation, WAL_SUFFIX)
-    const idle = bytes === this.options.fileBytes ? this.idle.pop() : undefined
-    const source = idle ?? (await this.allocate(generation, bytes))
+    let source = bytes === this.options.fileBytes ? this.idle : undefined
+    if (source === undefined) source = await this.allocate(generation, bytes)
+    else this.idle = undefined
     const file = await fileSystem.open(source, { dataSync: true })
     try {
       await file.write(encodeFileHeader(generation, this.salt), 0)

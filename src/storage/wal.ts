@@ -147,13 +147,12 @@ export class Wal {
   /**
    * Frees the oldest file, which must not be the current one. The caller must have durably ensured
    * that nothing in it is needed, and no read of it may be in flight.
-   * @param maxBytes the log's budget, within which freed files are kept for recycling
    */
-  async freeOldest(maxBytes: number): Promise<void> {
+  async freeOldest(): Promise<void> {
     assert(this.live.length > 1, 'the current log file cannot be freed')
     const file = this.live.shift()!
     try {
-      await this.files.free(file, Math.max(0, maxBytes - this.totalBytes))
+      await this.files.free(file)
     } catch (error) {
       throw this.fail(logWriteFailed(file.path, error))
     }

@@ -393,30 +393,6 @@ describe('Raft log space', () => {
     assert.ok(moves > 50, `${moves} moves`)
   })
 
-  it('recycles the files that it frees together, as far as its budget has room', async () => {
-    let created = 0
-    const disk = new MemoryDisk({
-      fault: (operation, path) => {
-        if (operation === 'rename' && path.endsWith('.tmp')) created++
-        return undefined
-      },
-    })
-    const log = await openLog(disk, settings)
-    await log.append([start(S1)])
-    await fill(log, 1, 50)
-    log.compact(S1, 50)
-    while (log.totalBytes > settings.fileBytes) await drain()
-    await drain()
-    const idle = (await filesOf(disk)).filter((name) => name.endsWith('.idle'))
-    assert.equal(idle.length, settings.maxBytes / settings.fileBytes)
-    assert.ok(created > 10, `${created} files`)
-    created = 0
-    await fill(log, 51, 20)
-    assert.equal(log.totalBytes, 5 * settings.fileBytes)
-    await log.close()
-    assert.equal(created, 0)
-  })
-
   it('durably renames a freed file before recycling it or freeing the next', async () => {
     const trace: string[] = []
     const disk = new MemoryDisk({

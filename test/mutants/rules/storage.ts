@@ -50,9 +50,9 @@ export const STORAGE: MutantGroup = {
       where: 'src/storage/wal-files.ts',
       find: `      await fileSystem.rename(file.path, path)
       await fileSystem.syncDirectory(directory)
-      this.idle.push(path)`,
+      this.idle = path`,
       put: `      await fileSystem.rename(file.path, path)
-      this.idle.push(path)`,
+      this.idle = path`,
       caughtBy: { tests: ['test/storage/raft-log-recovery.test.ts'] },
     },
     {
