@@ -129,7 +129,7 @@ export class EntryRows {
   /** Call before the head is superseded. Drops its value if the entry has kept enough of those. */
   superseding(entry: HeadEntry): void {
     if (entry.dirty || !isOmissible(this.state.large, entry.keyspace, entry.valueBytes)) return
-    if (isOutline(entry.packed)) return
+    if (entry.isOutline) return
     this.supersededBytes += entry.valueBytes
     if (this.supersededBytes <= this.keptBytes) return
     this.state.heads.omitValue(entry)

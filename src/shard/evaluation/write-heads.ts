@@ -6,7 +6,6 @@ import type { Version } from '../../versions/version.ts'
 import { ITEM_WORK, PAUSED, type Steps } from './apply-limits.ts'
 import { planDelta } from '../rows/delta-rows.ts'
 import { mayWriteAhead } from '../rows/around-batch.ts'
-import { isOutline } from '../rows/outlines.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { EntryContext } from './entry-context.ts'
 
@@ -25,7 +24,7 @@ export function* writeHeads(context: EntryContext, writes: Iterable<HeadWrite>):
   let bytes = 0
   for (const { entry, version } of writes) {
     if (context.work >= context.stepWork) yield PAUSED
-    if (isOutline(entry.packed)) yield* loadForDelta(context, entry, version)
+    if (entry.isOutline) yield* loadForDelta(context, entry, version)
     writeHead(context, entry, version)
     bytes += entry.valueBytes
     if (bytes > IN_BATCH_BYTES_MAX) mayWriteAhead(entry.packed!)
@@ -55,8 +54,7 @@ export function writeHead(context: EntryContext, entry: HeadEntry, version: Vers
   const compared = delta?.unsharedBytes ?? (previous ? entry.valueBytes : 0)
   context.work += Math.floor(compared / BYTES_PER_DELTA_WORK)
   // The large row of a delta is deleted, so readers could not take the value from there.
-  if (delta !== undefined && isOutline(entry.packed))
-    state.heads.restoreValue(entry, previous as Version)
+  if (delta !== undefined && entry.isOutline) state.heads.restoreValue(entry, previous as Version)
   rows.superseding(entry)
   state.writeHead(entry, version, delta)
 }

@@ -37,7 +37,6 @@ import {
   decodeValueRow,
   excerptOf,
   isOmissible,
-  isOutline,
   omittedAbove,
   storedBytes,
   valueBytesIn,
@@ -365,7 +364,7 @@ export class RowFetch {
     const pins = purpose === 'entry' || purpose === 'prefetch'
     // Concurrent fetches of one key decode it only once.
     const cached = purpose === 'outlines' ? undefined : state.heads.get(place.keyspace, place.key)
-    if (cached !== undefined && (need === 'outline' || !isOutline(cached.packed))) {
+    if (cached !== undefined && (need === 'outline' || !cached.isOutline)) {
       if (pins) state.heads.pin(cached)
       return
     }

@@ -484,7 +484,7 @@ export class Garbage {
   /** A cached outline does not show its index rows. It is clean, so the engine has its version. */
   private wholeHead(keyspace: KeyspaceId, key: Key): HeadEntry | undefined {
     const entry = this.state.heads.peek(keyspace, key)
-    return isOutline(entry?.packed) ? undefined : entry
+    return entry?.isOutline === true ? undefined : entry
   }
 
   /**

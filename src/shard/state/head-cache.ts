@@ -39,7 +39,7 @@ import {
 } from './head-entry.ts'
 
 /** Estimated bytes of an entry and its map slot, excluding key and versions. */
-const ENTRY_BYTES = 232
+const ENTRY_BYTES = 240
 
 /**
  * Maximum reference count. Each use adds one, so with two a frequently used key outlives keys that
@@ -249,7 +249,7 @@ export class HeadCache {
     const { keyspace, key } = place
     const present = this.get(keyspace, key)
     // The new outline may have an excerpt.
-    if (present === undefined || isOutline(present.packed)) {
+    if (present === undefined || present.isOutline) {
       if (isOutline(version)) this.setOutline(present ?? this.insert(place), version)
       else this.fill(place, version, this.changes, false)
     }
@@ -290,7 +290,7 @@ export class HeadCache {
     const present = this.get(keyspace, key)
     if (present !== undefined) {
       if (pin) this.pin(present)
-      if (isOutline(present.packed) && present.timestamp === version?.timestamp)
+      if (present.isOutline && present.timestamp === version?.timestamp)
         if (!isOutline(version)) this.restoreValue(present, version!)
       return
     }

@@ -97,6 +97,8 @@ export class HeadEntry implements HeadPosition {
   changed = 0
   /** The head; undefined = the key has none. */
   packed: PackedVersion | undefined = undefined
+  /** Whether the head is an outline. To ask `packed` would cost each write a CPU cache miss. */
+  isOutline = false
   private readonly incarnation: string
   private past: DirtyHistory[] | undefined = undefined
 
@@ -131,7 +133,8 @@ export class HeadEntry implements HeadPosition {
    * head, so it is the entry's oldest.
    */
   get outline(): Version | undefined {
-    const oldest = this.past === undefined ? this.packed : this.past[0]!.packed
+    if (this.past === undefined) return this.isOutline ? (this.packed as Version) : undefined
+    const oldest = this.past[0]!.packed
     return isOutline(oldest) ? (oldest as Version) : undefined
   }
 
@@ -150,6 +153,7 @@ export class HeadEntry implements HeadPosition {
   /** Makes a packed version the head, and discards the previous one. */
   setPacked(packed: PackedVersion, encodedValueBytes: number): void {
     this.packed = packed
+    this.isOutline = isOutline(packed)
     this.valueBytes = encodedValueBytes
     this.headBytes = packedBytes(packed, encodedValueBytes)
   }
@@ -157,6 +161,7 @@ export class HeadEntry implements HeadPosition {
   /** Makes an outline the head (rows/outlines.ts), and discards the previous one. */
   setOutline(outline: Version): void {
     this.packed = outline
+    this.isOutline = true
     this.valueBytes = storedBytes(outline)
     this.headBytes = packedBytes(outline, 0)
   }
@@ -175,6 +180,7 @@ export class HeadEntry implements HeadPosition {
   /** Makes an encoded version the head, and discards the previous one. */
   loadHead(packed: string, valueBytes: number): void {
     this.packed = packed
+    this.isOutline = false
     this.loadedAt = timestampOf(packed)
     this.valueBytes = valueBytes
     this.headBytes = stringBytes(packed.length)

@@ -20,7 +20,6 @@ import { ConflictLog } from './conflict-log.ts'
 import type { Descriptor, TokenRange } from '../descriptor.ts'
 import type { PlannedDelta } from '../rows/delta-rows.ts'
 import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
-import { isOutline } from '../rows/outlines.ts'
 import { NO_FENCES, type NameFences } from './name-fences.ts'
 import { inKeyspaceRange, type DroppedKeyspaces, type KeyspaceRange } from './dropped-keyspaces.ts'
 import { ExtraIndexRows } from './extra-index-rows.ts'
@@ -201,7 +200,7 @@ export class ShardState {
 
   /** Whether the head is an outline whose value can be read. A collected head's may be gone. */
   lacksValue(entry: HeadEntry): boolean {
-    return isOutline(entry.packed) && !this.isCollected(entry.keyspace, entry.version!)
+    return entry.isOutline && !this.isCollected(entry.keyspace, entry.version!)
   }
 
   /** The key's newest version as a command or reader at `at` sees it. */
