@@ -39,6 +39,7 @@ import {
 import { InfoLog } from './rocks-info-log.ts'
 import { collectRows } from './rocks-iterator.ts'
 import { ReadBatcher } from './rocks-read-batcher.ts'
+import { lowerCompactionPriority } from './rocks-threads.ts'
 import { repairWriteAheadFiles, syncWriteAheadFiles } from './rocks-wal.ts'
 import { awaitRoom, NATIVE_MEMTABLES_MAX, probeWrite } from './rocks-write-stall.ts'
 import type { WriteBatch } from './write-batch.ts'
@@ -114,6 +115,7 @@ async function openDatabase(options: RocksEngineOptions): Promise<RocksDB> {
     tableCacheIndexAndFilterBlocks: false,
   })
   await database.ready()
+  lowerCompactionPriority()
   return database
 }
 

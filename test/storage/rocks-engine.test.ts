@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { getPriority } from 'node:os'
 import { join } from 'node:path'
 import sinon from 'sinon'
 import { FatalError } from '../../src/base/errors.ts'
@@ -50,6 +51,24 @@ describe('the space that a compaction needs', () => {
 
 describe('rocks engine', () => {
   afterEach(() => sinon.restore())
+
+  it('compacts at a lower CPU priority than it flushes, however many databases are open', async function () {
+    if (process.platform !== 'linux') this.skip()
+    const own = getPriority()
+    const open = () => openRocksEngine({ path: directories.make(), createIfMissing: true })
+    const engines = [await open(), await open()]
+    const priorityOf = Object.fromEntries(
+      readdirSync('/proc/self/task').map((thread) => [
+        readFileSync(`/proc/self/task/${thread}/comm`, 'utf8').trim(),
+        getPriority(Number(thread)),
+      ]),
+    )
+    await Promise.all(engines.map((engine) => engine.close()))
+    assert.deepEqual(
+      [priorityOf['rocksdb:low'], priorityOf['rocksdb:high'], getPriority()],
+      [Math.min(own + 10, 19), own, own],
+    )
+  })
 
   it('reads about one block per get from a table whose filter is too large to cache', async function () {
     if (process.platform !== 'linux') this.skip()
