@@ -40,6 +40,8 @@ const CAPACITY_SECONDS = 30
 const GROWTH_MAX = 1.15
 /** The default of `logMax`. */
 const LOG_MAX_MIB = 512
+/** The formula's `engine logs`, with the default `writeBuffer`. */
+const ENGINE_LOGS_MIB = 116
 
 const pages = new Pages('.', flags.publish ? '.' : flags.out)
 const shards = severalShardsEach(3)
@@ -105,7 +107,7 @@ async function estimatedDiskMib(): Promise<number> {
     const { bytes, writtenBytes, writtenSeconds } = keyspace!
     return bytes! + (writtenBytes! / writtenSeconds!) * RETENTION_SECONDS
   })
-  return (sum(await Promise.all(sizes)) * 2) / MIB + LOG_MAX_MIB
+  return (sum(await Promise.all(sizes)) * 2) / MIB + LOG_MAX_MIB + ENGINE_LOGS_MIB
 }
 
 /** @param third 0 to 2; by default, the whole run */
