@@ -1,3 +1,5 @@
+// `npm run check:lint` lints the tests in a process of their own. The types of either half take
+// about 2 GiB, so together they reach the limit of Node.js's heap.
 import tseslint from 'typescript-eslint'
 
 const CORES = [
