@@ -8,6 +8,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as pause } from 'node:timers/promises'
 import { severalShardsEach } from '../../src/config/initial-shards.ts'
+import { partsOf } from '../../src/config/memory.ts'
 import { eventually } from '../../test/e2e/harness/eventually.ts'
 import { pidsOf, startCluster } from '../lib/cluster.ts'
 import { parseFlags } from '../lib/flags.ts'
@@ -40,8 +41,8 @@ const CAPACITY_SECONDS = 30
 const GROWTH_MAX = 1.15
 /** The default of `logMax`. */
 const LOG_MAX_MIB = 512
-/** The formula's `engine logs`, with the default `writeBuffer`. */
-const ENGINE_LOGS_MIB = 116
+/** The formula's `engine logs`: the write-ahead log and the text logs. */
+const ENGINE_LOGS_MIB = (2 * partsOf(flags.memory * MIB).writeBuffer) / MIB + 20
 
 const pages = new Pages('.', flags.publish ? '.' : flags.out)
 const shards = severalShardsEach(3)
