@@ -57,12 +57,15 @@ describe('rocks engine', () => {
     const own = getPriority()
     const open = () => openRocksEngine({ path: directories.make(), createIfMissing: true })
     const engines = [await open(), await open()]
-    const priorityOf = Object.fromEntries(
-      readdirSync('/proc/self/task').map((thread) => [
-        readFileSync(`/proc/self/task/${thread}/comm`, 'utf8').trim(),
-        getPriority(Number(thread)),
-      ]),
-    )
+    const priorityOf: Record<string, number> = {}
+    for (const thread of readdirSync('/proc/self/task')) {
+      try {
+        const name = readFileSync(`/proc/self/task/${thread}/comm`, 'utf8').trim()
+        priorityOf[name] = getPriority(Number(thread))
+      } catch {
+        // The thread has ended since it was listed, which those of RocksDB's pools never do.
+      }
+    }
     await Promise.all(engines.map((engine) => engine.close()))
     assert.deepEqual(
       [priorityOf['rocksdb:low'], priorityOf['rocksdb:high'], getPriority()],

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { keyOfText, timestamp, token } from '../../../src/base/ids.ts'
+import { isOutline, withoutValue } from '../../../src/shard/rows/outlines.ts'
 import { HeadCacheBudget } from '../../../src/shard/state/head-cache-budget.ts'
 import { HeadCache } from '../../../src/shard/state/head-cache.ts'
-import type { DirtyHistory, HeadEntry } from '../../../src/shard/state/head-entry.ts'
+import { HeadEntry, type DirtyHistory } from '../../../src/shard/state/head-entry.ts'
 import { packVersion, timestampOf } from '../../../src/versions/packed-version.ts'
 import type { Version } from '../../../src/versions/version.ts'
 import { holds } from '../../versions/support.ts'
@@ -135,6 +136,31 @@ describe('the versions of a key in the head cache', () => {
       }),
       200,
     )
+  })
+})
+
+describe('a head entry', () => {
+  const [whole, outline] = [simple(1), withoutValue(simple(2), 2000)]
+  const changes: Record<string, (entry: HeadEntry) => void> = {
+    write: (entry) => entry.setHead(whole, true),
+    writeOverDelta: (entry) => entry.setHeadOverDelta(whole, 'delta', 5),
+    load: (entry) => entry.loadHead(packed(whole) as string, 2000),
+    omit: (entry) => entry.setOutline(outline),
+    receiveOutline: (entry) => entry.setPacked(outline, 2000),
+  }
+
+  it('knows whether its head is an outline after any two changes', () => {
+    for (const [first, second] of Object.keys(changes).flatMap((a, _, all) =>
+      all.map((b) => [a, b]),
+    )) {
+      const place = { keyspace: KEYSPACE, key: keyOfText('key'), token: token(1) }
+      const entry = new HeadEntry(place, INCARNATION)
+      entry.setHead(whole, false)
+      for (const name of [first!, second!]) {
+        changes[name]!(entry)
+        assert.equal(entry.isOutline, isOutline(entry.packed), `${first}, then ${second}`)
+      }
+    }
   })
 })
 
