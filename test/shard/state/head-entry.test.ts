@@ -150,17 +150,16 @@ describe('a head entry', () => {
   }
 
   it('knows whether its head is an outline after any two changes', () => {
-    for (const [first, second] of Object.keys(changes).flatMap((a, _, all) =>
-      all.map((b) => [a, b]),
-    )) {
-      const place = { keyspace: KEYSPACE, key: keyOfText('key'), token: token(1) }
-      const entry = new HeadEntry(place, INCARNATION)
-      entry.setHead(whole, false)
-      for (const name of [first!, second!]) {
-        changes[name]!(entry)
-        assert.equal(entry.isOutline, isOutline(entry.packed), `${first}, then ${second}`)
+    const place = { keyspace: KEYSPACE, key: keyOfText('key'), token: token(1) }
+    for (const first of Object.keys(changes))
+      for (const second of Object.keys(changes)) {
+        const entry = new HeadEntry(place, INCARNATION)
+        entry.setHead(whole, false)
+        for (const name of [first, second]) {
+          changes[name]!(entry)
+          assert.equal(entry.isOutline, isOutline(entry.packed), `${first}, then ${second}`)
+        }
       }
-    }
   })
 })
 
