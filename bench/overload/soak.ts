@@ -8,7 +8,6 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as pause } from 'node:timers/promises'
 import { severalShardsEach } from '../../src/config/initial-shards.ts'
-import { partsOf } from '../../src/config/memory.ts'
 import { eventually } from '../../test/e2e/harness/eventually.ts'
 import { pidsOf, startCluster } from '../lib/cluster.ts'
 import { parseFlags } from '../lib/flags.ts'
@@ -19,6 +18,7 @@ import { mean, percentileMs, sum } from '../lib/statistics.ts'
 import { checkTargets, failed } from '../lib/targets.ts'
 import { Pages } from '../publish/pages.ts'
 import { conditions, shardsText } from '../publish/settings.ts'
+import { diskTargets, estimateDisk } from './soak/disk-formula.ts'
 import { Failures } from './soak/failures.ts'
 import { KEYSPACES, RETENTION_SECONDS, startMix, type Mix } from './soak/mix.ts'
 import { changesTable, scrape } from './soak/node-metrics.ts'
@@ -33,16 +33,11 @@ const flags = parseFlags('soak', {
   out: ['data/soak', 'the directory for the charts, and a copy of the page that shows them'],
   publish: [false, 'write the results into docs/performance.md instead'],
 })
-const MIB = 2 ** 20
 const OBSERVE_EVERY_MS = 10_000
 const CAPACITY_IN_FLIGHT = 256
 const CAPACITY_SECONDS = 30
 /** The greatest accepted ratio of a mean in the last third to that in the middle third. */
 const GROWTH_MAX = 1.15
-/** The default of `logMax`. */
-const LOG_MAX_MIB = 512
-/** The formula's `engine logs`: the write-ahead log and the text logs. */
-const ENGINE_LOGS_MIB = (2 * partsOf(flags.memory * MIB).writeBuffer) / MIB + 20
 
 const pages = new Pages('.', flags.publish ? '.' : flags.out)
 const shards = severalShardsEach(3)
@@ -100,37 +95,35 @@ async function soak({ operation }: Mix, rate: number): Promise<void> {
   }
 }
 
-/** The formula of docs/operations/sizing.md, without `diskReserve`, which must stay free. */
-async function estimatedDiskMib(): Promise<number> {
+/** The disk formula's `live + written × retention`, of all keyspaces. */
+async function retainedBytes(): Promise<number> {
   const sizes = KEYSPACES.map(async (name) => {
     const show = () => cluster.node(1).admin.call('ShowKeyspace', { name })
     const { keyspace } = await eventually(`keyspace ${name} is shown`, show)
     const { bytes, writtenBytes, writtenSeconds } = keyspace!
     return bytes! + (writtenBytes! / writtenSeconds!) * RETENTION_SECONDS
   })
-  return (sum(await Promise.all(sizes)) * 2) / MIB + LOG_MAX_MIB + ENGINE_LOGS_MIB
+  return sum(await Promise.all(sizes))
 }
 
-/** @param third 0 to 2; by default, the whole run */
-function valuesOf(figure: Figure, third?: number): number[] {
-  const isIn = (_: unknown, at: number): boolean =>
-    third === undefined || Math.floor((at * 3) / observations.length) === third
-  return observations.filter(isIn).map((one) => one[figure])
-}
-
-const greatest = (figure: Figure): number => Math.max(...valuesOf(figure))
-const growthOf = (figure: Figure): number => mean(valuesOf(figure, 2)) / mean(valuesOf(figure, 1))
+/** @param third 0 to 2 */
+const observedIn = (third: number): Observation[] =>
+  observations.filter((_, at) => Math.floor((at * 3) / observations.length) === third)
+const meanOf = (figure: Figure, third: number): number =>
+  mean(observedIn(third).map((one) => one[figure]))
+const greatest = (figure: Figure): number => Math.max(...observations.map((one) => one[figure]))
+const growthOf = (figure: Figure): number => meanOf(figure, 2) / meanOf(figure, 1)
 
 function summary(): string {
   const titles: [string, Figure][] = [
     ['p99 of ten seconds, ms', 'p99Ms'],
     ['resident memory, MiB', 'memoryMib'],
-    ['engine and Raft log, MiB', 'diskMib'],
     ['engine, MiB', 'engineMib'],
+    ['Raft log, MiB', 'logMib'],
     ['lag of garbage collection, s', 'lagSeconds'],
   ]
   const rows = titles.map(([title, figure]) => {
-    return [title, mean(valuesOf(figure, 1)), mean(valuesOf(figure, 2)), greatest(figure)]
+    return [title, meanOf(figure, 1), meanOf(figure, 2), greatest(figure)]
   })
   return table(['', 'mean, middle third', 'mean, last third', 'greatest'], rows)
 }
@@ -144,7 +137,7 @@ try {
     cluster.showLogs()
   })
   console.log(`\n${slowest.report}\n`)
-  const estimateMib = (await estimatedDiskMib().catch(failed)) ?? NaN
+  const estimate = estimateDisk((await retainedBytes().catch(failed)) ?? NaN, flags.memory)
   await mix.finish()
   console.log(`${failures.report()}\n`)
   const minutes = shown(observations.at(-1)?.minutes ?? 0)
@@ -161,8 +154,8 @@ try {
       summary(),
       `${shown(failures.count)} operations failed. The peak of memory, which includes the measurement ` +
         `of the capacity, was ${shown(peakMemoryMib)} of ${flags.memory} MiB. The ` +
-        `[disk formula](operations/sizing.md#plan-the-disk) gives ${shown(estimateMib)} MiB, ` +
-        'without `diskReserve`.',
+        `[disk formula](operations/sizing.md#plan-the-disk) gives the engine ` +
+        `${shown(estimate.engineMib)} MiB, and ${shown(estimate.compactionMib)} more for a compaction.`,
       pages.plot('soak', ...chartsOf(observations)),
     )
     .catch(failed)
@@ -174,12 +167,7 @@ try {
       ['disk, last third / middle third', growthOf('diskMib'), '≤', GROWTH_MAX],
       ['engine, last third / middle third', growthOf('engineMib'), '≤', GROWTH_MAX],
       ['greatest lag of garbage collection, s', greatest('lagSeconds'), '≤', 2 * RETENTION_SECONDS],
-      [
-        'disk in the last third / formula',
-        Math.max(...valuesOf('diskMib', 2)) / estimateMib,
-        '≤',
-        1,
-      ],
+      ...diskTargets(estimate, observedIn(2)),
     ],
   })
 } finally {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
+import { diskTargets, estimateDisk } from '../../bench/overload/soak/disk-formula.ts'
 import { Failures } from '../../bench/overload/soak/failures.ts'
 import { changesTable, samplesOf } from '../../bench/overload/soak/node-metrics.ts'
 import { RingKvError } from '../../src/base/errors.ts'
@@ -16,6 +17,25 @@ describe('the soak benchmark', () => {
     assert.match(report, /put OVERLOADED: 100; transfer DEADLINE: 1\./)
     assert.match(report, /\d\dZ transfer DEADLINE too late/)
     assert.deepEqual([failures.count, report.match(/busy/g)!.length], [101, 20])
+  })
+
+  it('estimates the engine as the sizing guide does, with at most one step of a compaction', () => {
+    assert.deepEqual(estimateDisk(100 * 2 ** 20, 512), { engineMib: 316, compactionMib: 270 })
+    assert.equal(Math.round(estimateDisk(2 ** 40, 512).compactionMib), 1811)
+  })
+
+  it('lets no term of the disk formula hide the excess of another', () => {
+    const broken = (engines: number[], logMib: number) =>
+      diskTargets(
+        { engineMib: 400, compactionMib: 300 },
+        engines.map((engineMib) => ({ engineMib, logMib })),
+      )
+        .filter(([, ratio, , bound]) => ratio > bound)
+        .map(([title]) => title.split(' / ')[0])
+    assert.deepEqual(broken([100, 700], 512), [])
+    assert.deepEqual(broken([401, 401], 0), ['mean of the engine'])
+    assert.deepEqual(broken([0, 701], 0), ['peak of the engine'])
+    assert.deepEqual(broken([0, 0], 513), ['peak of the Raft log'])
   })
 
   it('shows what the metrics recorded within an interval, and not before it', () => {

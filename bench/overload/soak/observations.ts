@@ -17,6 +17,8 @@ export interface Observation {
   readonly p99Ms: number
   readonly memoryMib: number
   readonly engineMib: number
+  /** The Raft log. */
+  readonly logMib: number
   /** The engine and the Raft log. */
   readonly diskMib: number
   /** Of garbage collection. */
@@ -41,6 +43,7 @@ export function observe(
     p99Ms: percentileMs(latencies, 99),
     memoryMib: Math.max(...pidsOf(cluster).map(residentMib)),
     engineMib: Math.max(...engines),
+    logMib: Math.max(...logs),
     diskMib: Math.max(...engines.map((engine, at) => engine + logs[at]!)),
     lagSeconds: Math.max(0, ...lags),
   }

@@ -1,0 +1,46 @@
+/**
+ * The disk formula of docs/operations/sizing.md, without `diskReserve`, which must stay free. The
+ * engine and the Raft log are checked separately, so that space which one leaves unused does not
+ * hide an excess of the other.
+ */
+import { partsOf } from '../../../src/config/memory.ts'
+import { mean } from '../../lib/statistics.ts'
+import type { Target } from '../../lib/targets.ts'
+import type { Observation } from './observations.ts'
+
+const MIB = 2 ** 20
+const OVERHEAD_FACTOR = 2
+const TEXT_LOGS_MIB = 20
+const COMPACTION_STEP_MIB = 1.7 * 1024
+const PREALLOCATION_MIB = 70
+/** The default of `logMax`. The formula's two further files are for a follower that lags. */
+const LOG_MAX_MIB = 512
+
+export interface DiskEstimate {
+  /** `data + engine logs` */
+  readonly engineMib: number
+  readonly compactionMib: number
+}
+
+/** @param retainedBytes `live + written × retention`, all of which each node holds */
+export function estimateDisk(retainedBytes: number, memoryMib: number): DiskEstimate {
+  const dataMib = (retainedBytes * OVERHEAD_FACTOR) / MIB
+  return {
+    engineMib: dataMib + (2 * partsOf(memoryMib * MIB).writeBuffer) / MIB + TEXT_LOGS_MIB,
+    compactionMib: Math.min(dataMib, COMPACTION_STEP_MIB) + PREALLOCATION_MIB,
+  }
+}
+
+/** A compaction's space is temporary, so it counts for the engine's peak, but not for its mean. */
+export function diskTargets(
+  { engineMib, compactionMib }: DiskEstimate,
+  observations: readonly Pick<Observation, 'engineMib' | 'logMib'>[],
+): Target[] {
+  const engines = observations.map((one) => one.engineMib)
+  const logs = observations.map((one) => one.logMib)
+  return [
+    ['mean of the engine / formula without compaction', mean(engines) / engineMib, '≤', 1],
+    ['peak of the engine / formula', Math.max(...engines) / (engineMib + compactionMib), '≤', 1],
+    ['peak of the Raft log / logMax', Math.max(...logs) / LOG_MAX_MIB, '≤', 1],
+  ]
+}
