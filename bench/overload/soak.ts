@@ -155,7 +155,7 @@ try {
       `${shown(failures.count)} operations failed. The peak of memory, which includes the measurement ` +
         `of the capacity, was ${shown(peakMemoryMib)} of ${flags.memory} MiB. The ` +
         `[disk formula](operations/sizing.md#plan-the-disk) gives the engine ` +
-        `${shown(estimate.engineMib)} MiB, and ${shown(estimate.compactionMib)} more for a compaction.`,
+        `${shown(estimate.engineMib)} MiB, and ${shown(estimate.compactionMib)} MiB more for a compaction.`,
       pages.plot('soak', ...chartsOf(observations)),
     )
     .catch(failed)

@@ -27,7 +27,7 @@ describe('the soak benchmark', () => {
   it('lets no term of the disk formula hide the excess of another', () => {
     const broken = (engines: number[], logMib: number) =>
       diskTargets(
-        { engineMib: 400, compactionMib: 300 },
+        { engineMib: 400, compactionMib: 530 },
         engines.map((engineMib) => ({ engineMib, logMib })),
       )
         .filter(([, ratio, , bound]) => ratio > bound)

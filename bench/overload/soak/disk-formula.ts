@@ -13,7 +13,9 @@ const OVERHEAD_FACTOR = 2
 const TEXT_LOGS_MIB = 20
 const COMPACTION_STEP_MIB = 1.7 * 1024
 const PREALLOCATION_MIB = 70
-/** The default of `logMax`. The formula's two further files are for a follower that lags. */
+/** The soak's tables are less than this part of `data`. The rest is in blob files, or garbage. */
+const TABLE_SHARE = 0.5
+/** The default of `logMax`. An empirical bound, below the formula's: no follower is down. */
 const LOG_MAX_MIB = 512
 
 export interface DiskEstimate {
@@ -31,16 +33,20 @@ export function estimateDisk(retainedBytes: number, memoryMib: number): DiskEsti
   }
 }
 
-/** A compaction's space is temporary, so it counts for the engine's peak, but not for its mean. */
+/**
+ * A compaction's space is temporary, so it counts for the engine's peak, but not for its mean. The
+ * formula provides for any load, so the peak gets only the part that the soak's tables explain.
+ */
 export function diskTargets(
   { engineMib, compactionMib }: DiskEstimate,
   observations: readonly Pick<Observation, 'engineMib' | 'logMib'>[],
 ): Target[] {
   const engines = observations.map((one) => one.engineMib)
   const logs = observations.map((one) => one.logMib)
+  const peakMib = engineMib + (compactionMib - PREALLOCATION_MIB) * TABLE_SHARE + PREALLOCATION_MIB
   return [
     ['mean of the engine / formula without compaction', mean(engines) / engineMib, '≤', 1],
-    ['peak of the engine / formula', Math.max(...engines) / (engineMib + compactionMib), '≤', 1],
+    ['peak of the engine / formula with its tables', Math.max(...engines) / peakMib, '≤', 1],
     ['peak of the Raft log / logMax', Math.max(...logs) / LOG_MAX_MIB, '≤', 1],
   ]
 }
