@@ -150,7 +150,7 @@ describe('the timeline of kvbench', () => {
   it('draws the offered rate of an open loop, on an axis that reaches it', () => {
     const timeline = stalled().map((interval) => pointOf(interval, 3000))
     const html = htmlReport({ ...BLANK, offeredRate: 800, timeline })
-    assert.match(html, />800<[^]*>offered<[^]*stroke-dasharray[^>]*><path d="M76 56L770 56"/)
+    assert.match(html, />800<[^]*>offered<[^]*stroke-dasharray[^>]*><path d="M76 56L754 56"/)
     assert.doesNotMatch(htmlReport({ ...BLANK, timeline }), /offered|stroke-dasharray/)
   })
 

@@ -20,7 +20,7 @@ const SMOKE = ['first-use', 'readme', 'kill-and-restore', 'crashes', 'leader-kil
 /** These need the npm registry, or another product such as systemd, Chromium, nginx or Java. */
 export const OUTSIDE = [
   ...['installation', 'newest-node', 'package'],
-  ...['hosts', 'console', 'monitoring', 'nginx', 's3-store', 'hdr-histogram'],
+  ...['hosts', 'console', 'monitoring', 'nginx', 's3-store', 'hdr-histogram', 'chart'],
 ].map((name) => `test/operations/${name}.test.ts`)
 
 /** Linux gives each of its dozen services as much CPU as a whole other test with its cluster. */

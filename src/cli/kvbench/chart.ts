@@ -40,8 +40,8 @@ export interface Chart {
 }
 
 const [WIDTH, HEIGHT] = [800, 320]
-/** The edges of the plot area, in pixels. */
-const [LEFT, RIGHT, TOP, BOTTOM] = [76, 770, 56, 270]
+/** The edges of the plot area, in pixels. Half of the last label lies to the right of it. */
+const [LEFT, RIGHT, TOP, BOTTOM] = [76, 754, 56, 270]
 /** From the palette of Okabe and Ito, which color-blind readers can tell apart. */
 const COLORS = ['#0072b2', '#e69f00', '#d55e00', '#009e73', '#cc79a7', '#56b4e9', '#000', '#999']
 export const SERIES_MAX = COLORS.length
