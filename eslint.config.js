@@ -11,6 +11,12 @@ const CORES = [
   'src/migrations/**',
 ]
 
+// By its name, so that a type or a property of `globalThis` is found too.
+const TEMPORAL = {
+  selector: 'Identifier[name="Temporal"]',
+  message: 'the Node.js of the host package and Bun have no Temporal',
+}
+
 const SPREAD_LITERAL = {
   selector: 'ObjectExpression > SpreadElement > ObjectExpression',
   message: 'list the fields, and let the formatter break the lines',
@@ -18,7 +24,7 @@ const SPREAD_LITERAL = {
 
 export default tseslint.config(
   {
-    ignores: ['dist', '.compiled', 'data', 'coverage', 'src/gen', 'node_modules'],
+    ignores: ['dist', '.cache', 'data', 'coverage', 'src/gen', 'node_modules'],
   },
   {
     files: ['**/*.ts', '**/*.tsx'],
@@ -39,6 +45,8 @@ export default tseslint.config(
         'error',
         { considerDefaultExhaustiveForUnions: true },
       ],
+      // `void` as a type argument, as in `Promise.withResolvers<void>()`, is reported in error.
+      '@typescript-eslint/no-invalid-void-type': 'off',
       'max-len': [
         'error',
         {
@@ -54,6 +62,7 @@ export default tseslint.config(
       'no-restricted-properties': ['error', { object: 'Math', property: 'random' }],
     },
   },
+  { files: ['src/**'], rules: { 'no-restricted-syntax': ['error', SPREAD_LITERAL, TEMPORAL] } },
   {
     // Real time is allowed only in the clock module and in programs that are never simulated.
     files: [
@@ -87,6 +96,7 @@ export default tseslint.config(
       'no-restricted-syntax': [
         'error',
         SPREAD_LITERAL,
+        TEMPORAL,
         { selector: 'AwaitExpression', message: 'a core is synchronous' },
         { selector: ':function[async=true]', message: 'a core is synchronous' },
         { selector: 'ImportDeclaration[source.value=/^node:/]', message: 'a core does no I/O' },

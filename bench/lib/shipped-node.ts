@@ -6,7 +6,7 @@ import { addNode, NODE_VERSION } from '../../scripts/package/node-runtime.ts'
 /** Returns its executable, downloaded if necessary, or the running one if that is impossible. */
 export function shippedNode(): string {
   if (process.versions.node === NODE_VERSION) return process.execPath
-  const directory = resolve('.compiled', `node-${NODE_VERSION}`)
+  const directory = resolve('.cache', `node-${NODE_VERSION}`)
   if (!existsSync(directory)) {
     console.error(`downloading Node.js ${NODE_VERSION}`)
     const partial = `${directory}.partial`

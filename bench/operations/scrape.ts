@@ -2,7 +2,7 @@
  * Measures for how long a scrape of `/metrics` blocks the event loop. One real node in this process
  * leads all shards, and each shard holds keys. Exits with 1 above the target.
  *
- * Times are CPU time of the main thread (before Node.js 24, of all threads), which depends little
+ * Times are CPU time of the main thread, which depends little
  * on other load, and which the kernel may count in steps of 4 ms.
  *
  * The node's timers fire during a scrape too, so their time is taken out of each turn
@@ -54,8 +54,7 @@ const data = mkdtempSync(join(tmpdir(), 'ringkv-scrape-'))
 process.on('exit', () => rmSync(data, { recursive: true, force: true }))
 
 function cpuMs(): number {
-  const newer = process as { threadCpuUsage?: () => NodeJS.CpuUsage }
-  const { user, system } = newer.threadCpuUsage?.() ?? process.cpuUsage()
+  const { user, system } = process.threadCpuUsage()
   return (user + system) / 1000
 }
 

@@ -39,6 +39,8 @@ for folder in /lib /lib64 /usr/lib /usr/lib64 /usr/lib/x86_64-linux-gnu; do
   [ -e "$folder/libatomic.so.1" ] && atomic=yes
 done
 echo "libatomic - $atomic"
+# The PATH is systemd's.
+echo "node - $(env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin node --version 2>/dev/null || echo none)"
 
 # State 0A is LISTEN. The port follows the last colon of the local address.
 listening() {

@@ -16,10 +16,10 @@ export class RangeIndex<Item> {
 
   add(range: KeyRange, item: Item): void {
     const prefix = commonPrefix(range)
-    let byPrefix = this.byLength.get(prefix.length)
-    if (byPrefix === undefined) {
-      this.byLength.set(prefix.length, (byPrefix = new Map<string, Set<Item>>()))
-    }
+    const byPrefix = this.byLength.getOrInsertComputed(
+      prefix.length,
+      () => new Map<string, Set<Item>>(),
+    )
     const items = byPrefix.get(prefix)
     if (items === undefined) byPrefix.set(prefix, new Set([item]))
     else items.add(item)

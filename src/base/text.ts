@@ -13,8 +13,3 @@ export function textPrefix(text: string, unitsMax: number): string {
 export function truncated(text: string, unitsMax: number): string {
   return text.length > unitsMax ? `${textPrefix(text, unitsMax)}…` : text
 }
-
-/** The text with U+FFFD in place of each unpaired surrogate. */
-export function wellFormed(text: string): string {
-  return text.replace(/\p{Surrogate}/gu, '\ufffd')
-}

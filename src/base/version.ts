@@ -1,5 +1,8 @@
 /** The software version, which nodes report to each other and to clients. */
-export const VERSION = '0.16.0'
+export const VERSION = '0.17.0'
+
+/** The oldest major version of Node.js that runs the programs; equal to `engines` in package.json. */
+export const NODE_MAJOR_MIN = 26
 
 /**
  * The peer protocol version. Increment it when the previous release can no longer share a cluster

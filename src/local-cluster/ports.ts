@@ -51,8 +51,7 @@ export async function takePort(port: number): Promise<void> {
 
 /** Undefined if the port is claimed or in use. */
 export async function borrowPort(port: number): Promise<Loan | undefined> {
-  let recall = (): void => undefined
-  const recalled = new Promise<void>((resolve) => (recall = resolve))
+  const { promise: recalled, resolve: recall } = Promise.withResolvers<void>()
   const socket = await claim(port, recall)
   if (socket === undefined) return undefined
   if ((await portProblem(port)) === undefined) return { recalled, release: () => socket.close() }

@@ -31,8 +31,7 @@ export function contextOptionsOf(material: TlsMaterial | TrustedOnly): SecureCon
  * OpenSSL ends a chain only at a root, or at a certificate with explicit trust settings. This adds
  * such settings to each intermediate CA whose issuer is not in the file, so that a cluster can
  * trust one intermediate without everything else under its root. The option
- * `allowPartialTrustChain` is no substitute: it needs Node.js 20.18, and `tls.Server` does not pass
- * it on.
+ * `allowPartialTrustChain` is no substitute: `tls.Server` does not pass it on.
  */
 function withTrustAnchors(pem: string): string {
   const parsed = new Map((pem.match(CERTIFICATE_BLOCK) ?? []).flatMap(parsedBlock))

@@ -4,7 +4,6 @@
  * actor. The store's actor is named after the shard's incarnation, so two histories of a shard have
  * different ones. It cannot collide with a client's actor, whose name must not start with `@`.
  */
-import { isWellFormedText } from './value.ts'
 
 /** Maximum length of an actor name, in UTF-8 bytes. */
 const ACTOR_BYTES_MAX = 64
@@ -42,7 +41,7 @@ export function isStoreActor(actor: string): boolean {
 export function actorProblem(actor: string): string | undefined {
   if (actor === '') return 'an offline edit must name its actor'
   if (isStoreActor(actor)) return `an actor's name must not begin with ${STORE_PREFIX}`
-  if (!isWellFormedText(actor)) return "an actor's name must be well-formed Unicode"
+  if (!actor.isWellFormed()) return "an actor's name must be well-formed Unicode"
   const bytes = Buffer.byteLength(actor, 'utf8')
   if (bytes > ACTOR_BYTES_MAX) {
     return `an actor's name has at most ${ACTOR_BYTES_MAX} bytes, this one has ${bytes}`

@@ -122,18 +122,15 @@ export function createdAt(version: Version, recreatedAt: number): Version {
   return { timestamp: at, clock, dot, author, expiry, value, recreatedAt }
 }
 
-/**
- * Adds only the fields that are set, so that all other versions keep one V8 hidden class. With
- * `{ ...version, field }`, Node.js 20 would give every result a class of its own.
- */
+/** Adds only the fields that are set, so that all other versions keep one V8 hidden class. */
 export function withOptionalFields(version: Version, fields: OptionalFields): Version {
   const { editedSince, recreatedAt, emptySince, pruned, prunedDot } = fields
   let result = version
-  if (editedSince !== undefined) result = Object.assign({}, result, { editedSince })
-  if (recreatedAt !== undefined) result = Object.assign({}, result, { recreatedAt })
-  if (emptySince !== undefined) result = Object.assign({}, result, { emptySince })
-  if (pruned !== undefined) result = Object.assign({}, result, { pruned })
-  return prunedDot === undefined ? result : Object.assign({}, result, { prunedDot })
+  if (editedSince !== undefined) result = { ...result, editedSince }
+  if (recreatedAt !== undefined) result = { ...result, recreatedAt }
+  if (emptySince !== undefined) result = { ...result, emptySince }
+  if (pruned !== undefined) result = { ...result, pruned }
+  return prunedDot === undefined ? result : { ...result, prunedDot }
 }
 
 function readOptionalFields(

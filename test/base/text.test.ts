@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { redacted } from '../../src/base/redacted.ts'
 import { describeValue } from '../../src/base/describe-value.ts'
-import { textPrefix, truncated, wellFormed } from '../../src/base/text.ts'
+import { textPrefix, truncated } from '../../src/base/text.ts'
 import { userNameProblem } from '../../src/base/user-name.ts'
 
 const UNPAIRED = /\p{Surrogate}/u
@@ -30,9 +30,5 @@ describe('shortened text', () => {
       assert.doesNotMatch(userNameProblem(text)!, UNPAIRED)
       assert.doesNotMatch(redacted(text) as string, UNPAIRED)
     }
-  })
-
-  it('is repaired by replacing only unpaired surrogates', () => {
-    assert.equal(wellFormed('\ude00😀\ud83d'), '\ufffd😀\ufffd')
   })
 })

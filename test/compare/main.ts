@@ -3,12 +3,12 @@
  * and prints the differences by kind. Each is either a fault or belongs in the release notes. A
  * commit may also be given as the directory of a built checkout.
  */
-import { execFileSync } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { addTo } from '../../src/base/maps.ts'
+import { olderBuild } from '../e2e/harness/older-build.ts'
 import { AREAS } from './areas.ts'
 import type { Cases, Result } from './cases.ts'
 
@@ -17,13 +17,7 @@ const ROOT = resolve(import.meta.dirname, '../..')
 const EXAMPLE_LENGTH_MAX = 200
 
 function checkOut(commit: string): string {
-  const directory = mkdtempSync(join(tmpdir(), 'ringkv-compare-'))
-  process.on('exit', () => rmSync(directory, { recursive: true }))
-  const input = execFileSync('git', ['archive', commit], { cwd: ROOT, maxBuffer: 2 ** 28 })
-  execFileSync('tar', ['-x', '-C', directory], { input })
-  symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'))
-  execFileSync(process.execPath, ['scripts/generate.mjs'], { cwd: directory })
-  return directory
+  return olderBuild(commit)?.root ?? assert.fail(`the git history has no commit ${commit}`)
 }
 
 function linesOnlyIn(lines: readonly string[], others: readonly string[]): string {

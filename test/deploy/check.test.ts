@@ -22,6 +22,7 @@ files - 1048576
 synchronised - yes
 systemd - 252
 libatomic - yes
+node - v26.1.0
 port 7400 free
 port 7500 free
 data /data empty
@@ -45,6 +46,7 @@ describe('the preflight check of a host', () => {
     ['glibc 2.36', 'unknown', 'libc: fail'],
     ['glibc 2.36', 'glibc 2.28', 'libc: fail'],
     ['glibc 2.36', 'glibc 2.4', 'libc: fail'],
+    ['node - v26.1.0', 'node - v24.9.0', 'Node.js: warn'],
     ['libatomic - yes', 'libatomic - no', 'libatomic: fail'],
     ['systemd - 252', 'systemd - none', 'systemd: fail'],
     ['synchronised - yes', 'synchronised - unknown', 'clock: warn'],

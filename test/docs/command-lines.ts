@@ -14,7 +14,7 @@ export const PROJECT = join(import.meta.dirname, '..', '..')
 
 /** The start of a command, unless it is part of a name, a path or an address. */
 const BEGINNING =
-  /(?<![\w./$-]|-c )(?:(?:npx )?(?:kvctl|kvbench|kvd)|npx tsx|npm run)(?= +[\w<[-])/g
+  /(?<![\w./$-]|-c )(?:(?:npx )?(?:kvctl|kvbench|kvd)|node(?= (?:examples|test|scripts|bench)\/)|npm run)(?= +[\w<[-])/g
 /** Words that end a command in a sentence or a pipeline. */
 const OPERATORS = new Set(['|', '||', '&&', '&', '>', '>>', '<', ';', '#', '—', '–'])
 
@@ -81,7 +81,7 @@ export function problemOf([name = '', ...words]: readonly string[]): string | un
     if (/^[a-z]/.test(benchmark) && !(benchmark in BENCHMARKS)) return `no benchmark ${benchmark}`
     return scripts[words[1]!] === undefined ? `package.json has no script ${words[1]}` : undefined
   }
-  if (name === 'tsx') return existsSync(join(PROJECT, words[0]!)) ? undefined : 'no such file'
+  if (name === 'node') return existsSync(join(PROJECT, words[0]!)) ? undefined : 'no such file'
   const program = PROGRAMS[name]!
   if (isName(program, words)) return undefined
   try {

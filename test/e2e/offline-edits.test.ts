@@ -76,7 +76,6 @@ describe('offline edits on three real nodes', () => {
       }
     } finally {
       await Promise.all(clients.map((kv) => kv.close()))
-      older.remove()
     }
   })
 

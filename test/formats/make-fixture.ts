@@ -4,15 +4,16 @@
  * suffix, as in `10-places`, adds a fixture beside the version's first. Those that applications.ts
  * names have its data instead.
  */
+import assert from 'node:assert/strict'
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import type * as Sdk from '../../src/client/index.ts'
 import { Child } from '../e2e/harness/child.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
+import { olderBuild } from '../e2e/harness/older-build.ts'
 import { APPLICATIONS } from './applications.ts'
 import {
   readContents,
@@ -49,7 +50,6 @@ import {
   writeLedger,
 } from './unfinished.ts'
 
-const OLDER_BUILD = fileURLToPath(new URL('../../scripts/older-build.mjs', import.meta.url))
 /** Stored in the directories. Tests take their ports from another range. */
 const ADDRESSES = NODES.map((node) => `127.0.0.1:${14_900 + node}`)
 const METRICS = NODES.map((node) => `127.0.0.1:${14_910 + node}`)
@@ -65,13 +65,12 @@ if (!/^[1-9]\d*(-[a-z]+)?$/.test(name) || revision === undefined) {
 
 const work = mkdtempSync(join(tmpdir(), 'ringkv-fixture-'))
 process.on('exit', () => rmSync(work, { recursive: true, force: true }))
-const commit = execFileSync(process.execPath, [OLDER_BUILD, work, revision]).toString().trim()
-const programs = join(work, 'dist', 'older')
-const kvd = join(programs, 'cli', 'kvd.js')
-const sdk = (await import(pathToFileURL(join(programs, 'client', 'index.js')).href)) as typeof Sdk
+const older = olderBuild(revision) ?? assert.fail(`the git history has no commit ${revision}`)
+const { commit, kvd } = older
+const sdk = (await import(older.sdk)) as typeof Sdk
 
 const kvctl: Kvctl = async (...args) => {
-  const command = [join(programs, 'cli', 'kvctl.js'), ...args, '--endpoints', ADDRESSES.join(',')]
+  const command = [older.kvctl, ...args, '--endpoints', ADDRESSES.join(',')]
   return (await promisify(execFile)(process.execPath, command)).stdout
 }
 
@@ -85,7 +84,7 @@ execFileSync('tar', [
 async function makeApplication(ending: Ending): Promise<void> {
   const directory = join(work, ending)
   mkdirSync(directory)
-  const kvctl = join(programs, 'cli', 'kvctl.js')
+  const { kvctl } = older
   const options = { sdk, kvd, kvctl, address: ADDRESSES[0]!, directory, shiftMs: 0 }
   const saved = await withNode(name, options, (deployment) => APPLICATIONS[name]!.write(deployment))
   const manifest = { commit, endedAtMs: Date.now(), saved }

@@ -45,10 +45,7 @@ describe('a cluster below the oldest served version', function () {
   it('refuses this release beside secure nodes of 0.13, and migrates once all were stopped', async function () {
     const older = olderBuild(COMMITS['0.13.0']) ?? this.skip()
     const sandbox = new CertificateSandbox()
-    cleanups.push(
-      () => older.remove(),
-      () => sandbox.remove(),
-    )
+    cleanups.push(() => sandbox.remove())
     const tls = await issueCertificates(sandbox, Date.now())
     const cluster = await Cluster.start({ program: older.kvd, shards: 2, tls })
     cleanups.unshift(() => cluster.destroy())
@@ -88,7 +85,6 @@ describe('a cluster below the oldest served version', function () {
     const nodes: Child[] = []
     cleanups.push(
       () => killAll(nodes),
-      () => older.remove(),
       () => rmSync(directory, { recursive: true }),
     )
     const { clusterId, endedAtMs } = unpackFixture(1, 'stopped', directory)

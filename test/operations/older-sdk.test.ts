@@ -14,7 +14,6 @@ describe('the SDK of the previous release', function () {
   before(async function () {
     const older = olderBuild()
     if (older === undefined) this.skip()
-    cleanups.push(() => older.remove())
     const cluster = await Cluster.start({ nodes: 1, shards: 2 })
     cleanups.unshift(() => cluster.destroy())
     const sdk = (await import(older.sdk)) as typeof Sdk

@@ -4,12 +4,12 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { canAddNode } from '../../scripts/package/node-runtime.ts'
 import { FATAL_EXIT_CODES } from '../../src/base/errors.ts'
 import { VERSION } from '../../src/base/version.ts'
 import { engineGlibc, glibcNeededBy } from '../../src/deploy/check/glibc.ts'
 import { Child } from '../e2e/harness/child.ts'
 import { buildPackage, packageName, releasePackage, unpack } from '../e2e/harness/host-package.ts'
-import { hasNewestNode } from '../e2e/harness/newest-node.ts'
 import { freeBasePort } from '../e2e/harness/ports.ts'
 
 const READY_TIMEOUT_MS = 60_000
@@ -22,7 +22,7 @@ describe('package', () => {
   let withoutNode = ''
 
   before(function () {
-    if (!hasNewestNode()) this.skip()
+    if (!canAddNode()) this.skip()
     directory = mkdtempSync(join(tmpdir(), 'ringkv-package-test-'))
     installed = unpack(releasePackage(true))
     withoutNode = unpack(releasePackage(false))

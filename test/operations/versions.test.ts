@@ -30,7 +30,6 @@ describe('an upgrade from the previous release', function () {
       return
     }
     older = build
-    cleanups.push(() => older.remove())
     cluster = await Cluster.start({ program: older.kvd, spreadLeaders: true })
     cleanups.unshift(() => cluster.destroy())
   })

@@ -11,8 +11,6 @@ export interface Job {
   readonly exclusive: boolean
   /** Whether the file waits only in simulated time, so that it passes however slowly it runs. */
   readonly simulated: boolean
-  /** The path of the Node.js that the host package ships, if the file is to run on that. */
-  readonly shippedNode?: string
 }
 
 export interface Result {

@@ -6,7 +6,6 @@ import { parseArgs } from 'node:util'
 import { kvdProgram } from '../e2e/harness/program.ts'
 import { runJobs } from './pool.ts'
 import { Report } from './report.ts'
-import { SLOW_FILES } from './slow-files.ts'
 import { jobOf, PROJECT, SAMPLES, selectFiles } from './suites.ts'
 
 const USAGE = `npm test -- [SUITE | DIRECTORY | FILE]...
@@ -20,7 +19,6 @@ Each line divides all test files into suites:
   --workers N             parallel processes (default: one per core, from 2 to 6)
   --expected-skips FILE   fail on a skipped test unless its title starts with a line of a FILE
   --reject-slow-files     fail on a file that is far slower than the rest of the suite quick
-  --shipped-node          run the slow unit files on the Node.js of the host package
   --properties            only the files with property tests, without timeouts
 `
 /** After this much silence, the running files are named. */
@@ -35,7 +33,6 @@ const { values, positionals } = parseArgs({
     workers: { type: 'string' },
     'expected-skips': { type: 'string', multiple: true },
     'reject-slow-files': { type: 'boolean', default: false },
-    'shipped-node': { type: 'boolean', default: false },
     properties: { type: 'boolean', default: false },
   },
 })
@@ -68,11 +65,6 @@ const packages = mkdtempSync(join(tmpdir(), 'ringkv-packages-'))
 chmodSync(packages, 0o755)
 process.env['TEST_PACKAGES_DIR'] = packages
 process.on('exit', () => rmSync(packages, { recursive: true, force: true }))
-if (values['shipped-node']) {
-  // The module reads the variable above when it is loaded.
-  const shippedNode = (await import('../e2e/harness/newest-node.ts')).newestNode()
-  jobs = jobs.map((job) => (SLOW_FILES.includes(job.file) ? { ...job, shippedNode } : job))
-}
 
 const silence = setInterval(() => report.printRunning(), SILENCE_MS)
 const print = (line: string) => {

@@ -31,25 +31,6 @@ describe('the pool of test workers', () => {
     assert.match(text, /\n3 passed, 0 failed/)
   })
 
-  it('runs each file on the Node.js of its job, also after a file on another', async () => {
-    const shippedNode = join(directory, 'node')
-    const script = `#!/bin/sh\nIS_SHIPPED=1 exec '${process.execPath}' "$@"\n`
-    writeFileSync(shippedNode, script, { mode: 0o755 })
-    const jobs = [undefined, shippedNode, undefined].map((node, index) => {
-      const file = join(directory, `${index}.mjs`)
-      const source = `import assert from 'node:assert'
-          it('runs there', () => assert.equal('IS_SHIPPED' in process.env, ${node !== undefined}))`
-      writeFileSync(file, source)
-      return { ...jobOf(file), shippedNode: node }
-    })
-    let text = ''
-    const print = (line: string) => (text += `${line}\n`)
-    const report = new Report(jobs.length, print, () => false)
-    await runJobs(jobs, 1, report)
-    report.end()
-    assert.match(text, /\n3 passed, 0 failed/)
-  })
-
   it('starts no other file while an exclusive one runs', async () => {
     const events: string[] = []
     const report = {

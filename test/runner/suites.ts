@@ -19,7 +19,7 @@ const SMOKE = ['first-use', 'readme', 'kill-and-restore', 'crashes', 'leader-kil
 
 /** These need the npm registry, or another product such as systemd, Chromium, nginx or Java. */
 export const OUTSIDE = [
-  ...['installation', 'newest-node', 'package'],
+  ...['installation', 'packaged-node', 'package', 'versions', 'migration', 'older-sdk'],
   ...['hosts', 'console', 'monitoring', 'nginx', 's3-store', 'hdr-histogram', 'chart'],
 ].map((name) => `test/operations/${name}.test.ts`)
 

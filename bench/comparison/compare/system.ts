@@ -82,10 +82,8 @@ export async function loadPartitions(
 }
 
 export function anyValue({ valueBytes = VALUE_BYTES }: Variant = {}): Buffer {
-  let values = valuesBySize.get(valueBytes)
-  if (values === undefined) {
-    values = Array.from({ length: VALUES_PER_SIZE }, () => randomBytes(valueBytes))
-    valuesBySize.set(valueBytes, values)
-  }
+  const values = valuesBySize.getOrInsertComputed(valueBytes, () =>
+    Array.from({ length: VALUES_PER_SIZE }, () => randomBytes(valueBytes)),
+  )
   return values[random.integer(0, VALUES_PER_SIZE - 1)]!
 }

@@ -12,8 +12,7 @@ export class Failures {
   add(kind: string, error: unknown): void {
     const { code = '', message = String(error) } = Object(error) as Partial<Record<string, unknown>>
     const name = `${kind} ${String(code)}`.trim()
-    const cause = this.byCause.get(name) ?? { count: 0, rows: [] }
-    this.byCause.set(name, cause)
+    const cause = this.byCause.getOrInsertComputed(name, () => ({ count: 0, rows: [] }))
     this.count++
     if (++cause.count > KEPT_MAX) return
     const row = [new Date().toISOString(), kind, String(code), String(message)]

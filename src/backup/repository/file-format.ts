@@ -26,7 +26,7 @@ export interface FileIdentity {
 }
 
 export function compressBlock(block: Uint8Array): Buffer {
-  // Quality 1 is several times faster than deflate, and Node.js 20 has no zstd.
+  // Quality 1 is several times faster than deflate.
   const params = {
     [constants.BROTLI_PARAM_QUALITY]: 1,
     // A window of 64 KiB takes about a third less time than the default, for similar sizes.

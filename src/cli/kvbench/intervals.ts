@@ -102,9 +102,7 @@ export class IntervalRecorder {
 
   private dueAt(dueMs: number) {
     const startMs = Math.floor(dueMs / INTERVAL_MS) * INTERVAL_MS
-    let part = this.due.get(startMs)
-    if (part === undefined) this.due.set(startMs, (part = { latencies: newHistogram() }))
-    return part
+    return this.due.getOrInsertComputed(startMs, () => ({ latencies: newHistogram() }))
   }
 
   private takeDue(beforeMs: number): DuePart[] {

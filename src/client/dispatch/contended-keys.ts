@@ -81,10 +81,10 @@ export class ContendedKeys {
   }
 
   private stateOf(call: Call): KeyState {
-    let key = this.keys.get(nameOf(call))
-    if (key === undefined)
-      this.keys.set(nameOf(call), (key = { open: new Map(), waiting: new Map() }))
-    return key
+    return this.keys.getOrInsertComputed(nameOf(call), () => ({
+      open: new Map(),
+      waiting: new Map(),
+    }))
   }
 
   private roomOf({ open }: KeyState): number {

@@ -4,7 +4,7 @@
  */
 import { invalid } from '../../base/errors.ts'
 import { printable } from '../../base/printable.ts'
-import { truncated, wellFormed } from '../../base/text.ts'
+import { truncated } from '../../base/text.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import {
   checkTransaction,
@@ -122,7 +122,7 @@ export class Job<Payload = JsonData> {
     const { keys, maxAttempts } = this.context
     const backoffMs = Math.min(BACKOFF_MS * 2 ** (this.record.attempts - 1), BACKOFF_MS_MAX)
     const delayMs = checkRange('delayMs', options.delayMs ?? backoffMs, 0, DELAY_MS_MAX)
-    const message = wellFormed(truncated(failureText(error), ERROR_UNITS_MAX))
+    const message = truncated(failureText(error), ERROR_UNITS_MAX).toWellFormed()
     const context = await this.through(separateClient)
     const record = await withKeepTime(context, this.record)
     await context.kv.transact(async (tx) => {

@@ -146,8 +146,7 @@ export function inOrder<Result>(
   id: string,
   step: () => Promise<Result>,
 ): Promise<Result> {
-  const steps = STEPS.get(tx) ?? new Map<string, Promise<unknown>>()
-  STEPS.set(tx, steps)
+  const steps = STEPS.getOrInsertComputed(tx, () => new Map<string, Promise<unknown>>())
   const name = nameOf(context, id)
   const result = steps.get(name)?.then(step, step) ?? step()
   steps.set(name, result)

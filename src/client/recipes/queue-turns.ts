@@ -53,7 +53,5 @@ const TURNS = new WeakMap<object, Turns>()
 
 /** All queues of a client share their turns, since a crash ends the jobs of each. */
 export function turnsOf({ connection }: Runtime): Turns {
-  const turns = TURNS.get(connection) ?? new Turns()
-  TURNS.set(connection, turns)
-  return turns
+  return TURNS.getOrInsertComputed(connection, () => new Turns())
 }

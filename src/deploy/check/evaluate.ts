@@ -1,5 +1,6 @@
 /** The preflight rules: evaluates each fact about a host as pass, warn or fail, with a remedy. */
 import { posix } from 'node:path'
+import { NODE_MAJOR_MIN } from '../../base/version.ts'
 import { cpusIn } from '../topology/cpu-list.ts'
 import { portsOf, type Host, type Node, type Topology } from '../topology/topology.ts'
 import { engineGlibc } from './glibc.ts'
@@ -45,6 +46,7 @@ export function evaluateHost(
     ['kernel', minimumVersion(facts.of('kernel')[0], KERNEL_MIN, 'kernel')],
     ['libc', minimumVersion(facts.of('libc')[1], engineGlibc(), 'glibc')],
     ['libatomic', libatomic(facts)],
+    ['Node.js', nodeJs(facts)],
     ['systemd', systemd(facts)],
     ['clock', clock(facts, offsetMs)],
     ['cores', cores(host, facts)],
@@ -79,6 +81,14 @@ function minimumVersion(version: string | undefined, wanted: string, name: strin
 function libatomic(facts: Facts): Evaluation {
   if (facts.of('libatomic')[0] === 'yes') return ['pass', 'installed']
   return ['fail', 'libatomic.so.1 is missing; install the package libatomic1 (or libatomic)']
+}
+
+/** A host needs its own Node.js only for a package without one. `install.sh` tries that package. */
+function nodeJs(facts: Facts): Evaluation {
+  const [found = 'none'] = facts.of('node')
+  if (Number.parseInt(found.slice(1)) >= NODE_MAJOR_MIN) return ['pass', found]
+  const need = `a package built with --no-node needs Node.js ${NODE_MAJOR_MIN} or newer`
+  return [found === 'none' ? 'pass' : 'warn', `${found}; ${need}`]
 }
 
 function systemd(facts: Facts): Evaluation {

@@ -6,7 +6,7 @@
 import { type status, Metadata } from '@grpc/grpc-js'
 import { ERROR_TABLE, errorCodeOfWire, RingKvError } from '../../base/errors.ts'
 import type { OperationId } from '../../base/ids.ts'
-import { truncated, wellFormed } from '../../base/text.ts'
+import { truncated } from '../../base/text.ts'
 import type { RejectedWrite } from '../../txn/types.ts'
 import { encodeRejectedWrites, type KeyspaceNames } from './conflict-codec.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
@@ -55,7 +55,7 @@ export function encodeError(
     code: ERROR_TABLE[error.code].wire,
     name: error.code,
     // A protobuf string must be valid UTF-8, or the client cannot decode the whole frame.
-    message: wellFormed(error.message),
+    message: error.message.toWellFormed(),
     conflicts: conflicts === undefined ? null : encodeRejectedWrites(conflicts, keyspaceName),
     retryAfterMs: retryAfterMs === undefined ? 0 : Math.ceil(retryAfterMs),
     id: operation === undefined ? null : encodeOperationId(operation),

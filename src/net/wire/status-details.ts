@@ -1,7 +1,6 @@
 /**
  * Sanitizes the text of a gRPC status, which is sent percent-encoded in the `grpc-message` trailer.
  */
-import { wellFormed } from '../../base/text.ts'
 
 /**
  * Bytes after percent-encoding, where one character takes up to 12. gRPC libraries accept 8 KiB of
@@ -13,7 +12,7 @@ const ELLIPSIS_BYTES = encodeURI('…').length
 /** Converts any text to one that gRPC can send: valid Unicode of bounded size. */
 export function statusDetails(text: string): string {
   // A surrogate pair that this slice splits is beyond the size limit, so it is removed below.
-  const valid = wellFormed(text.slice(0, ENCODED_BYTES_MAX + 1))
+  const valid = text.slice(0, ENCODED_BYTES_MAX + 1).toWellFormed()
   if (encodeURI(valid).length <= ENCODED_BYTES_MAX) return valid
   let kept = ''
   let bytes = ELLIPSIS_BYTES

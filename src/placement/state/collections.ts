@@ -19,7 +19,6 @@ import { isRecord } from '../../base/is-record.ts'
 import { quoted } from '../../base/printable.ts'
 import { parseRules } from '../../versions/json/rules.ts'
 import { describePointer, pathOf } from '../../versions/json/text.ts'
-import { isWellFormedText } from '../../versions/value.ts'
 import type { Keyspace } from './keyspaces.ts'
 import { rulesAfter, supersededProblem, type RulesRequest } from './superseded-rules.ts'
 
@@ -153,7 +152,7 @@ function typesProblem(
 
 function isFieldPointer(field: string): boolean {
   const isShort = field !== '' && Buffer.byteLength(field, 'utf8') <= FIELD_BYTES_MAX
-  return isShort && isWellFormedText(field) && pathOf(field) !== undefined
+  return isShort && field.isWellFormed() && pathOf(field) !== undefined
 }
 
 function firstRepeated(texts: readonly string[]): string | undefined {

@@ -61,8 +61,10 @@ export class DescriptorShortage {
 
   private raise(text: string): void {
     const nowMs = this.clock.monotonicMs()
-    const cause = this.causes.get(text) ?? { lastMs: nowMs, loggedMs: -Infinity }
-    this.causes.set(text, cause)
+    const cause = this.causes.getOrInsertComputed(text, () => ({
+      lastMs: nowMs,
+      loggedMs: -Infinity,
+    }))
     cause.lastMs = nowMs
     if (nowMs - cause.loggedMs < ALARM_MS) return
     cause.loggedMs = nowMs

@@ -36,8 +36,11 @@ export class LogAggregator {
       this.write(level, message, fields)
       return
     }
-    const burst = this.bursts.get(message) ?? { level, count: 0, shards: new Set() }
-    this.bursts.set(message, burst)
+    const burst = this.bursts.getOrInsertComputed(message, () => ({
+      level,
+      count: 0,
+      shards: new Set(),
+    }))
     this.timer ??= this.scheduler.after(INTERVAL_MS, () => this.flush())
     if (++burst.count <= LINES_MAX) this.write(level, message, fields)
     else if (burst.shards.size < SHARDS_MAX) burst.shards.add(shard)

@@ -6,7 +6,7 @@
  */
 import { invalid, RingKvError } from '../../base/errors.ts'
 import { quoted } from '../../base/printable.ts'
-import { isWellFormedText, type JsonValue } from '../value.ts'
+import type { JsonValue } from '../value.ts'
 import { isCanonicalWithin } from './canonical-check.ts'
 import {
   BACKSLASH,
@@ -49,7 +49,7 @@ const SPACE = 0x20
  * @throws RingKvError INVALID_ARGUMENT or VALUE_TOO_LARGE, with the path of the problem
  */
 export function parseJson(text: string, limits: JsonLimits = {}): JsonValue {
-  if (!isWellFormedText(text)) {
+  if (!text.isWellFormed()) {
     throw invalid('invalid JSON: the text has a lone surrogate')
   }
   const bytes = toUtf8(text)
@@ -224,7 +224,7 @@ class Canonicalizer {
     } catch {
       throw this.invalid('a string has a bad escape, a control character or no closing quote')
     }
-    if (!isWellFormedText(content)) throw this.invalid('a string has a lone surrogate')
+    if (!content.isWellFormed()) throw this.invalid('a string has a lone surrogate')
     return this.replace(given, toUtf8(JSON.stringify(content)))
   }
 

@@ -5,7 +5,6 @@
 import { describeTyped } from '../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../base/errors.ts'
 import type { Sliced } from '../../base/sliced.ts'
-import { isWellFormedText } from '../value.ts'
 import { endOfString } from './text.ts'
 
 /** Characters that are read in one slice. */
@@ -125,7 +124,7 @@ export function parseLeaf(text: string): unknown {
 
 /** Refuses a string that UTF-8 cannot represent. @throws RingKvError INVALID_ARGUMENT */
 export function encodable<Leaf>(leaf: Leaf): Leaf {
-  if (typeof leaf !== 'string' || isWellFormedText(leaf)) return leaf
+  if (typeof leaf !== 'string' || leaf.isWellFormed()) return leaf
   throw invalidJson('a string has a lone surrogate')
 }
 

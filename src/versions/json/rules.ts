@@ -5,7 +5,7 @@
 import { describeTyped } from '../../base/describe-value.ts'
 import { invalid } from '../../base/errors.ts'
 import { hiddenFirst } from '../../model/rule-order.ts'
-import { isWellFormedText, type Value } from '../value.ts'
+import type { Value } from '../value.ts'
 import { describePointer, pathOf, toUtf8 } from './text.ts'
 
 /** The log stores a rule as its index in this list, so only append to it. */
@@ -95,5 +95,5 @@ export function rulesBelow(
 
 function isShortText(text: unknown): text is string {
   if (typeof text !== 'string') return false
-  return isWellFormedText(text) && Buffer.byteLength(text, 'utf8') <= RULE_BYTES_MAX
+  return text.isWellFormed() && Buffer.byteLength(text, 'utf8') <= RULE_BYTES_MAX
 }

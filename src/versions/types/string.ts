@@ -6,7 +6,7 @@ import { quoted } from '../../base/printable.ts'
 import { describeSequenceChange } from '../describe-change.ts'
 import { merged, unmergeable } from '../merge-result.ts'
 import { mergeTexts } from '../merge-text.ts'
-import { isWellFormedText, type StringValue } from '../value.ts'
+import type { StringValue } from '../value.ts'
 import { taggedBytes } from './encoding.ts'
 import type { Type } from './type.ts'
 
@@ -28,7 +28,7 @@ export const STRING: Type<StringValue> = {
     return taggedBytes(Buffer.byteLength(value, 'utf8'))
   },
   isWellFormed({ value }) {
-    return isWellFormedText(value)
+    return value.isWellFormed()
   },
   withOwnBytes(value) {
     return value

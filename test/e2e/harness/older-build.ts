@@ -1,48 +1,62 @@
-/** Builds the programs and the SDK of an earlier RingKV commit. */
-import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
-
-const SCRIPT = fileURLToPath(new URL('../../../scripts/older-build.mjs', import.meta.url))
-const NO_HISTORY = 3
-
 /**
- * Creates a host package, and returns its path; undefined without git history.
- * @param commit by default, that of the previous release
+ * Builds an earlier commit of RingKV as it was released: with its own build script, and with the
+ * dependencies of its own lock file. An upgrade test thus also crosses versions of RocksDB. Each
+ * commit is built once, and kept in `.cache/older/`.
  */
-export function olderPackage(directory: string, commit?: string): string | undefined {
-  const args = [SCRIPT, directory, ...(commit === undefined ? [] : [commit]), '--package']
-  const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
-  rmSync(join(directory, 'sources'), { recursive: true, force: true })
-  if (status === NO_HISTORY) return undefined
-  if (status !== 0) throw new Error(`the older package cannot be built: ${stderr}`)
-  return stdout.trim()
-}
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+
+/** The commit of release 0.16.0. */
+const PREVIOUS_RELEASE = 'cbd96014'
+const ROOT = resolve(import.meta.dirname, '../../..')
+const CACHE = join(ROOT, '.cache', 'older')
 
 export interface OlderBuild {
-  /** Absolute paths of the programs. */
+  /** The full hash of the commit. */
+  readonly commit: string
+  /** Absolute paths of the built checkout and its programs. Tests must not change them. */
+  readonly root: string
   readonly kvd: string
   readonly kvctl: string
   /** The URL of the SDK's entry module. */
   readonly sdk: string
-  remove(): void
 }
 
-/**
- * Returns undefined if the checkout has no git history.
- * @param commit by default, the last one that supports only an older cluster version
- */
-export function olderBuild(commit?: string): OlderBuild | undefined {
-  const directory = mkdtempSync(join(tmpdir(), 'ringkv-older-'))
-  const remove = (): void => rmSync(directory, { recursive: true, force: true })
-  const args = [SCRIPT, directory, ...(commit === undefined ? [] : [commit])]
-  const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
-  if (status !== 0) remove()
-  if (status === NO_HISTORY) return undefined
-  if (status !== 0) throw new Error(`the older version cannot be built: ${stderr}`)
-  const programs = join(directory, 'dist', 'older', 'cli')
-  const sdk = pathToFileURL(join(programs, '..', 'client', 'index.js')).href
-  return { kvd: join(programs, 'kvd.js'), kvctl: join(programs, 'kvctl.js'), sdk, remove }
+/** Returns undefined if the git history does not contain the commit, as in a shallow clone. */
+export function olderBuild(revision = PREVIOUS_RELEASE): OlderBuild | undefined {
+  const found = spawnSync('git', ['rev-parse', '--verify', `${revision}^{commit}`], { cwd: ROOT })
+  if (found.status !== 0) return undefined
+  const commit = found.stdout.toString().trim()
+  const root = join(CACHE, commit)
+  if (!existsSync(root)) build(commit, root)
+  const kvd = join(root, 'dist/cli/kvd.js')
+  const kvctl = join(root, 'dist/cli/kvctl.js')
+  return { commit, root, kvd, kvctl, sdk: pathToFileURL(join(root, 'dist/client/index.js')).href }
+}
+
+/** Creates the commit's host package in `directory`, without Node.js, and returns its path. */
+export function olderPackage(directory: string, revision?: string): string | undefined {
+  const older = olderBuild(revision)
+  const args = ['scripts/package.ts', '--no-node', '--out', resolve(directory)]
+  return older && execFileSync(process.execPath, args, { cwd: older.root }).toString().trim()
+}
+
+function build(commit: string, root: string): void {
+  mkdirSync(CACHE, { recursive: true })
+  const cwd = mkdtempSync(`${root}-`)
+  try {
+    const input = execFileSync('git', ['archive', commit], { cwd: ROOT, maxBuffer: 2 ** 28 })
+    execFileSync('tar', ['-x'], { cwd, input })
+    // No program needs the type declarations, which take most of the time of a build.
+    writeFileSync(join(cwd, 'scripts/declarations.mjs'), '')
+    execFileSync('npm', ['ci', '--ignore-scripts', '--prefer-offline'], { cwd, stdio: 'pipe' })
+    execFileSync('npm', ['run', 'build'], { cwd, stdio: 'pipe' })
+    renameSync(cwd, root)
+  } catch (error) {
+    rmSync(cwd, { recursive: true })
+    // Another worker may have finished the same build first.
+    if (!existsSync(root)) throw error
+  }
 }

@@ -1,10 +1,10 @@
 /** Hosts that are not fit for a deployment, the deployment itself, and what it installs. */
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
+import { canAddNode } from '../../../scripts/package/node-runtime.ts'
 import { VERSION } from '../../../src/base/version.ts'
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_UNHEALTHY } from '../../../src/base/exit.ts'
 import { packageForNewerGlibc } from '../../e2e/harness/host-package.ts'
-import { hasNewestNode } from '../../e2e/harness/newest-node.ts'
 import { assertPrinted, BACKUP_UNIT, INITIAL, NAME, PORTS, type Story } from './story.ts'
 
 /** A `date` that is ten seconds behind, because the hosts share this machine's clock. */
@@ -120,7 +120,7 @@ export function installation(story: Story): void {
       assert.equal(run(`stat -c "%a %U" /var/cache/ringkv/${PORTS[index]!}`), '700 ringkv\n')
       assert.match(run(`cat /proc/${pid}/status`), /^NoNewPrivs:\s+1\nSeccomp:\s+2$/m)
       assert.match(run(`findmnt --task ${pid} --noheadings --output OPTIONS /`), /^ro,/)
-      const node = hasNewestNode() ? `/opt/ringkv/${VERSION}/node/bin/node` : '/usr/local/bin/node'
+      const node = canAddNode() ? `/opt/ringkv/${VERSION}/node/bin/node` : '/usr/local/bin/node'
       assert.equal(run(`readlink /proc/${pid}/exe`), `${node}\n`)
     }
     // A limit on a single unit would also cap its page cache.

@@ -73,8 +73,7 @@ export class CollectionFeed {
   }
 
   static join(core: ClientCore, target: FeedTarget, listener: FeedListener): CollectionFeed {
-    const open = feeds.get(core) ?? new Map<string, CollectionFeed>()
-    feeds.set(core, open)
+    const open = feeds.getOrInsertComputed(core, () => new Map<string, CollectionFeed>())
     const collection = JSON.stringify([target.keyspace, target.name, target.prefix])
     const id = collection + (target.partitionOf ?? '')
     let feed = open.get(id)

@@ -37,8 +37,11 @@ export class Interests<Listener> {
     const { keys, indexId, layout, range } = interest
     this.interests.set(listener, interest)
     for (const key of keys) this.byKey.add(rangeOfKey(key), listener)
-    const ranges = this.byIndex.get(indexId) ?? { layout, byPosition: new RangeIndex(), count: 0 }
-    this.byIndex.set(indexId, ranges)
+    const ranges = this.byIndex.getOrInsertComputed(indexId, () => ({
+      layout,
+      byPosition: new RangeIndex(),
+      count: 0,
+    }))
     ranges.byPosition.add(range, listener)
     ranges.count++
   }

@@ -59,9 +59,7 @@ export class ValidatedReadSet implements ReadSet {
   }
 
   point(id: string, fetch: () => Promise<FetchedRow>): Promise<FetchedRow> {
-    let read = this.points.get(id)
-    if (read === undefined) this.points.set(id, (read = fetch()))
-    return read
+    return this.points.getOrInsertComputed(id, () => fetch())
   }
 
   has(name: KeyName): boolean {
@@ -77,8 +75,7 @@ export class ValidatedReadSet implements ReadSet {
   addRange(range: wire.ReadRange.$Properties, isFiltered: boolean): AddMatches {
     const { keyspace, partitionOf, start, end } = range
     const id = JSON.stringify([keyspace, ...[partitionOf!, start!, end!].map(keyOfBytes)])
-    const read = this.rangeReads.get(id) ?? { range, matches: new Set<Key>() }
-    this.rangeReads.set(id, read)
+    const read = this.rangeReads.getOrInsertComputed(id, () => ({ range, matches: new Set<Key>() }))
     if (!isFiltered) read.matches = undefined
     return (keys) => keys.forEach((key) => read.matches?.add(key))
   }

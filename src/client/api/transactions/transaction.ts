@@ -415,8 +415,7 @@ export class Transaction {
   /** @internal Runs a step that reads a key and then writes it; see key-edits.ts. */
   edit<Result>(name: KeyName, tryOnce: EditTry<Result>): Promise<Result> {
     const id = pointId({ keyspace: this.core.keyspaceOf(name), key: name.key })
-    const edits = this.edits.get(id) ?? new KeyEdits()
-    this.edits.set(id, edits)
+    const edits = this.edits.getOrInsertComputed(id, () => new KeyEdits())
     return edits.run(tryOnce)
   }
 

@@ -25,9 +25,7 @@ export class WrittenKeys {
   }
 
   private keysOf(keyspace: string): Key[] {
-    const keys = this.byKeyspace.get(keyspace) ?? []
-    this.byKeyspace.set(keyspace, keys)
-    return keys
+    return this.byKeyspace.getOrInsertComputed(keyspace, () => [])
   }
 }
 

@@ -73,9 +73,9 @@ export function clusterHandlers(source: Source) {
   const overviews = new WeakMap<Snapshot, Overview>()
   /** Visits every shard, so it is computed once for each snapshot and not for each poll. */
   const overview = (taken: Snapshot): Overview => {
-    const known = overviews.get(taken) ?? overviewOf(taken, source.problems(taken.map.status))
-    overviews.set(taken, known)
-    return known
+    return overviews.getOrInsertComputed(taken, () =>
+      overviewOf(taken, source.problems(taken.map.status)),
+    )
   }
 
   const firstStatus = new Cached(viewMs, () => admin.call('Status'))

@@ -52,10 +52,7 @@ export function withCurrentRules(command: Command, view: ClusterView): Command {
 }
 
 function rulesOf(collection: Collection): readonly PathRule[] {
-  let rules = parsed.get(collection)
-  if (rules === undefined) {
-    rules = parseRules(collection.merge.map(({ path, rule }) => [path, rule]))
-    parsed.set(collection, rules)
-  }
-  return rules
+  return parsed.getOrInsertComputed(collection, () =>
+    parseRules(collection.merge.map(({ path, rule }) => [path, rule])),
+  )
 }

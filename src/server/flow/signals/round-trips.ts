@@ -41,11 +41,13 @@ export class RoundTrips {
     // More than drift explains: the echo is of an earlier process, or from before a suspend.
     if (heldMs > 2 * elapsedMs) return
     const ms = Math.max(0, elapsedMs - heldMs)
-    let link = this.links.get(peer)
-    if (link === undefined) {
-      link = { heartbeats: [], seconds: [], leastMs: ms, sentMs, silentSeconds: 0 }
-      this.links.set(peer, link)
-    }
+    const link = this.links.getOrInsertComputed(peer, () => ({
+      heartbeats: [],
+      seconds: [],
+      leastMs: ms,
+      sentMs,
+      silentSeconds: 0,
+    }))
     if (link.heartbeats.push(ms) > HEARTBEATS_KEPT) link.heartbeats.shift()
     link.leastMs = Math.min(link.leastMs, ms)
     link.sentMs = sentMs

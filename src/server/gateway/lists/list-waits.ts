@@ -46,8 +46,7 @@ export class ListWaits {
     const { listWaits } = context.options.pools
     if (!listWaits.take(bytes)) throw this.overloaded()
     const name = qualifiedKey(keyspace, key)
-    const queue = this.queues.get(name) ?? new ListWaitQueue(this.pool, list)
-    this.queues.set(name, queue)
+    const queue = this.queues.getOrInsertComputed(name, () => new ListWaitQueue(this.pool, list))
     const waiter: ListWaiter = {
       get isConnected() {
         return from.connected

@@ -245,7 +245,6 @@ function indexBuilding(title: string, progress: number | undefined): RingKvError
   return rejectionError('INDEX_BUILDING', message, { retryAfterMs: BUILDING_RETRY_MS })
 }
 
-/** With the spread first, Node.js 20 would give every row a hidden class of its own. */
 function placedRows({ rows, positions }: OrderedReply): readonly PlacedRow[] {
   return positions === undefined
     ? rows

@@ -70,8 +70,7 @@ export function keysByShard(context: GatewayContext, keys: readonly ReservedKey[
   for (const key of keys.toSorted((one, other) => one.keyspace - other.keyspace)) {
     const token = context.tokenOf(key.keyspace, key.key)
     const slot = context.shards.slotOf(token)
-    const group = bySlot.get(slot) ?? { tokens: [], keys: [] }
-    bySlot.set(slot, group)
+    const group = bySlot.getOrInsertComputed(slot, () => ({ tokens: [], keys: [] }))
     group.tokens.push(token)
     group.keys.push(key)
   }

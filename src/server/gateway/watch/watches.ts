@@ -167,9 +167,10 @@ export class GatewayWatches implements WatchHost {
     const clientWatch = new ClientWatch(this, watch, (body.token ?? NO_TOKEN).length > 0)
     this.size++
     context.options.meters.requests.kinds.watch.succeeded++
-    let clientWatches = this.clientWatches.get(from)
-    if (clientWatches === undefined)
-      this.clientWatches.set(from, (clientWatches = new Map<number, WatchEntry>()))
+    const clientWatches = this.clientWatches.getOrInsertComputed(
+      from,
+      () => new Map<number, WatchEntry>(),
+    )
     const name = body.keyspace || DEFAULT_KEYSPACE_NAME
     clientWatches.set(watchId, { clientWatch, bytes, name, createdMs: clientWatch.activeMs })
     this.timer ??= context.router.options.scheduler.every(TICK_MS, () => this.tick())

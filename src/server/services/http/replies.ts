@@ -8,7 +8,6 @@ import {
   type ErrorCode,
   type RingKvError,
 } from '../../../base/errors.ts'
-import { wellFormed } from '../../../base/text.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { jsonText } from './json-writer.ts'
 import { operationText } from './operation-header.ts'
@@ -86,7 +85,7 @@ export function problemOf(error: RingKvError): z.infer<typeof problem> {
   return {
     title: STATUS_CODES[status]!,
     status,
-    detail: wellFormed(message),
+    detail: message.toWellFormed(),
     code,
     retry,
     retryAfterMs: isTransient(error)

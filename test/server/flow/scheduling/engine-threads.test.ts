@@ -5,7 +5,7 @@ import {
 } from '../../../../src/server/flow/scheduling/engine-threads.ts'
 import type { Engine } from '../../../../src/storage/engine.ts'
 import { ManualLoop } from './support.ts'
-import { promisesSettle } from '../../deferred.ts'
+import { promisesSettle } from '../../promises.ts'
 
 describe('the threads of engine reads', () => {
   let loop: ManualLoop

@@ -5,7 +5,7 @@ import {
   WorkScheduler,
   type WorkSchedulerOptions,
 } from '../../../../src/server/flow/scheduling/work-scheduler.ts'
-import { promisesSettle } from '../../deferred.ts'
+import { promisesSettle } from '../../promises.ts'
 
 /** On the real event loop, with a clock that stands still. */
 export function testWork(overrides: Partial<WorkSchedulerOptions> = {}): WorkScheduler {

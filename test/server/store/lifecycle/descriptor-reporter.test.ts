@@ -7,7 +7,7 @@ import type { MapDelta } from '../../../../src/placement/map/cluster-view.ts'
 import { ClusterState } from '../../../../src/server/common/cluster/cluster-state.ts'
 import { DescriptorReporter } from '../../../../src/server/store/lifecycle/descriptor-reporter.ts'
 import type { Descriptor } from '../../../../src/shard/descriptor.ts'
-import { promisesSettle } from '../../deferred.ts'
+import { promisesSettle } from '../../promises.ts'
 
 const SELF = nodeId(1)
 

@@ -4,7 +4,7 @@ import type { Entry } from '../../../../src/raft/messages.ts'
 import { ApplyPump } from '../../../../src/server/store/multiraft/apply-pump.ts'
 import { MemoryStore } from '../../../storage/memory/memory-engine.ts'
 import { FakeTime } from '../../../client/fake-time.ts'
-import { promisesSettle } from '../../deferred.ts'
+import { promisesSettle } from '../../promises.ts'
 import { DELAY_MS, entries, PumpRig, RowState, Target, unlimited } from './pump-rig.ts'
 
 describe('the apply pump', () => {

@@ -33,7 +33,6 @@ import { MemoryStore } from '../../../storage/memory/memory-engine.ts'
 import { RaftLog, type LogItem } from '../../../../src/storage/raft-log.ts'
 import { FakeTime } from '../../../client/fake-time.ts'
 import { hard } from '../../../storage/log-fixture.ts'
-import { deferred, type Deferred } from '../../deferred.ts'
 
 export const SELF = replicaId(1)
 export const PEER = replicaId(2)
@@ -164,7 +163,10 @@ export class DriverRig {
   readonly core = new ScriptedCore()
   readonly replica = replicaOf(this.shard, this.core)
   readonly sent: string[] = []
-  readonly appends: { readonly items: readonly LogItem[]; readonly done: Deferred }[] = []
+  readonly appends: {
+    readonly items: readonly LogItem[]
+    readonly done: PromiseWithResolvers<void>
+  }[] = []
   readonly fatal = sinon.fake<[unknown], unknown>()
   readonly unknownReplica = sinon.fake<[RaftEnvelope], unknown>()
   readonly snapshotOffered = sinon.fake<[NodeId, Replica, Message], unknown>()
@@ -177,7 +179,7 @@ export class DriverRig {
       initialState: () => ({ hardState: hard(1, 0, 1) }),
     } as unknown as ReturnType<RaftLog['shard']>)
     raftLog.append.callsFake((items) => {
-      const done = deferred()
+      const done = Promise.withResolvers<void>()
       this.appends.push({ items, done })
       return done.promise
     })

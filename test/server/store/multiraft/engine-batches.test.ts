@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import type { ApplyPump } from '../../../../src/server/store/multiraft/apply-pump.ts'
 import type { FakeTime } from '../../../client/fake-time.ts'
-import { promisesSettle } from '../../deferred.ts'
+import { promisesSettle } from '../../promises.ts'
 import { DELAY_MS, entries, PumpRig, Target } from './pump-rig.ts'
 
 describe('the writer of engine batches', () => {

@@ -3,7 +3,7 @@ import sinon from 'sinon'
 import { replicaId, shardId } from '../../../../src/base/ids.ts'
 import { MemoryDisk } from '../../../storage/memory/memory-files.ts'
 import { hard, openLog, start } from '../../../storage/log-fixture.ts'
-import { promisesSettle } from '../../deferred.ts'
+import { promisesSettle } from '../../promises.ts'
 import {
   DriverRig,
   SELF,

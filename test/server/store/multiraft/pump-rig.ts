@@ -18,7 +18,6 @@ import type { Engine, Row } from '../../../../src/storage/engine.ts'
 import { MemoryStore } from '../../../storage/memory/memory-engine.ts'
 import { WriteBatch } from '../../../../src/storage/write-batch.ts'
 import { FakeTime } from '../../../client/fake-time.ts'
-import { deferred, type Deferred } from '../../deferred.ts'
 
 /** The engine write delay. */
 export const DELAY_MS = 10
@@ -105,28 +104,28 @@ export class Target implements ApplyTarget {
 /** An in-memory engine whose writes, reads and flushes complete when the test says so. */
 class SlowEngine {
   readonly engine: Engine
-  readonly writes: { readonly rows: string[]; readonly done: Deferred }[] = []
-  readonly gets: { readonly keys: string[]; readonly done: Deferred }[] = []
-  readonly flushes: Deferred[] = []
+  readonly writes: { readonly rows: string[]; readonly done: PromiseWithResolvers<void> }[] = []
+  readonly gets: { readonly keys: string[]; readonly done: PromiseWithResolvers<void> }[] = []
+  readonly flushes: PromiseWithResolvers<void>[] = []
 
   constructor() {
     const engine = new MemoryStore().open()
     const { writes, gets, flushes } = this
     this.engine = Object.assign(Object.create(engine) as Engine, {
       write: async (batch: WriteBatch): Promise<void> => {
-        const write = { rows: rowsOf(batch), done: deferred() }
+        const write = { rows: rowsOf(batch), done: Promise.withResolvers<void>() }
         writes.push(write)
         await write.done.promise
       },
       multiGet: async (keys: readonly Buffer[]): Promise<undefined[]> => {
-        const get = { keys: keys.map(String), done: deferred() }
+        const get = { keys: keys.map(String), done: Promise.withResolvers<void>() }
         gets.push(get)
         await get.done.promise
         return keys.map(() => undefined)
       },
       iterate: (): Promise<Row[]> => Promise.resolve([]),
       flush: (): Promise<void> => {
-        const flush = deferred()
+        const flush = Promise.withResolvers<void>()
         flushes.push(flush)
         return flush.promise
       },

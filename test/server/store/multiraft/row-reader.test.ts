@@ -6,7 +6,7 @@ import { APPLY_LIMITS } from '../../../../src/shard/evaluation/apply-limits.ts'
 import type { Engine, Row, ScanRange } from '../../../../src/storage/engine.ts'
 import { MemoryStore } from '../../../storage/memory/memory-engine.ts'
 import { WriteBatch } from '../../../../src/storage/write-batch.ts'
-import { promisesSettle } from '../../deferred.ts'
+import { promisesSettle } from '../../promises.ts'
 
 type Wanted = Omit<PendingRows, 'fill'> & {
   readonly fill: sinon.SinonSpy<

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { segment } from '../../../../src/base/ids.ts'
 import { NO_MEMBERS, type Snapshot } from '../../../../src/raft/messages.ts'
-import { deferred } from '../../deferred.ts'
 import { DriverRig, toPeer, replicaOf, append } from './driver-rig.ts'
 
 const snapshot: Snapshot = {
@@ -29,7 +28,7 @@ describe('the snapshot installer', () => {
   function slowInstall() {
     const next = replicaOf(shard, core)
     next.state.appliedIndex = next.state.stagedIndex = 50
-    const installed = deferred()
+    const installed = Promise.withResolvers<void>()
     installSnapshot.callsFake(async () => {
       await installed.promise
       return next

@@ -13,7 +13,7 @@ import {
   scanOf,
   write,
 } from '../../../shard/replica.ts'
-import { promisesSettle } from '../../deferred.ts'
+import { promisesSettle } from '../../promises.ts'
 import { outcomeOf, TestLeader } from './test-leader.ts'
 
 const keyspace = ORDERED

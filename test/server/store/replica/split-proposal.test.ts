@@ -7,7 +7,7 @@ import sinon from 'sinon'
 import { timestamp, TOKEN_END } from '../../../../src/base/ids.ts'
 import { encodeCommand } from '../../../../src/shard/entries/command-codec.ts'
 import { operationId, prepare, put, SECOND, split, write } from '../../../shard/replica.ts'
-import { promisesSettle } from '../../deferred.ts'
+import { promisesSettle } from '../../promises.ts'
 import { outcomeOf, TestLeader, type TestCall } from './test-leader.ts'
 
 const TOKEN = 0.75 * TOKEN_END

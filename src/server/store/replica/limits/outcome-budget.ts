@@ -83,8 +83,7 @@ export class OutcomeBudget {
     this.total = { usedBytes: 0, shareBytes: 0 }
     for (const { machine } of this.options.store().replicas()) {
       const key = setOf(machine)
-      const set = sets.get(key) ?? { usedBytes: 0, shareBytes: 0 }
-      sets.set(key, set)
+      const set = sets.getOrInsertComputed(key, () => ({ usedBytes: 0, shareBytes: 0 }))
       for (const usage of [set, this.total]) {
         usage.usedBytes += Math.max(machine.outcomeBytes, share * KEPT_SHARE)
         usage.shareBytes += share

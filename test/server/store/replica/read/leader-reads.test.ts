@@ -15,7 +15,7 @@ import {
   split,
   write,
 } from '../../../../shard/replica.ts'
-import { promisesSettle } from '../../../deferred.ts'
+import { promisesSettle } from '../../../promises.ts'
 import { outcomeOf, SETTINGS, TestLeader, type TestRead } from '../test-leader.ts'
 
 const DROPPED = keyspaceId(5)
