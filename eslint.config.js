@@ -47,6 +47,8 @@ export default tseslint.config(
       ],
       // `void` as a type argument, as in `Promise.withResolvers<void>()`, is reported in error.
       '@typescript-eslint/no-invalid-void-type': 'off',
+      // The source states its types, also where they could be inferred.
+      '@typescript-eslint/no-unnecessary-type-annotations': 'off',
       'max-len': [
         'error',
         {
@@ -120,10 +122,10 @@ export default tseslint.config(
     },
   },
   {
-    // Tests need no type annotations, so their values may be `any`.
+    // Tests need no type annotations, so their values may be `any`. They pass bad input as `never`.
     files: ['test/**'],
     rules: Object.fromEntries(
-      ['argument', 'assignment', 'call', 'member-access', 'return'].map((use) => {
+      ['argument', 'assignment', 'call', 'in', 'member-access', 'never', 'return'].map((use) => {
         return [`@typescript-eslint/no-unsafe-${use}`, 'off']
       }),
     ),

@@ -2,7 +2,7 @@
  * Generators that cover the whole domain of a type. Uniform samples hardly ever tie or share a
  * prefix, and an encoding fails exactly there, so each also yields boundaries and near neighbors.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Key } from '../src/base/ids.ts'
 import type { JsonData } from '../src/client/index.ts'
 

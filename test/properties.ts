@@ -2,7 +2,7 @@
  * Seeds every property test. Mocha loads this file first, so a run of the tests always checks the
  * same cases. `npm run fuzz` sets the two variables to explore others.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const SEED = Number(process.env['PROPERTY_SEED'] ?? 20_260_704)
 const SCALE = Number(process.env['PROPERTY_SCALE'] ?? 1)
@@ -15,9 +15,9 @@ export function runs(count: number): { numRuns: number } {
   return { numRuns: count * SCALE }
 }
 
-/** Asserts a property for `count` cases. */
-export function holds<Input>(property: fc.IProperty<Input>, count = 500): void {
-  fc.assert(property, runs(count))
+/** Asserts a property for `count` cases. Like `fc.assert`, it checks nothing unless awaited. */
+export async function holds<Input>(property: fc.Property<Input>, count = 500): Promise<void> {
+  await fc.assert(property, runs(count))
 }
 
 fc.configureGlobal({ seed: SEED, ...runs(100) })

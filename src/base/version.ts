@@ -1,7 +1,7 @@
 /** The software version, which nodes report to each other and to clients. */
 export const VERSION = '0.17.0'
 
-/** The oldest major version of Node.js that runs the programs; equal to `engines` in package.json. */
+/** The oldest major version of Node.js that runs the programs, as in package.json. */
 export const NODE_MAJOR_MIN = 26
 
 /**

@@ -1,6 +1,6 @@
 /** The parts of a repository that need no cluster. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { EncryptionKey } from '../../src/backup/repository/encryption-key.ts'
 import { compressBlock, decodeFile, encodeFile } from '../../src/backup/repository/file-format.ts'
 import { chainTo, intervalsOf, subtract } from '../../src/backup/repository/intervals.ts'
@@ -104,8 +104,8 @@ describe('restorable intervals', () => {
   const within = (intervals: readonly Interval[], at: number) =>
     intervals.some(({ from, to }) => from <= at && at <= to)
 
-  it('contain exactly the moments that a snapshot and a chain of segments reach', () => {
-    fc.assert(
+  it('contain exactly the moments that a snapshot and a chain of segments reach', async () => {
+    await fc.assert(
       fc.property(spans, (parts) => {
         let isReached = false
         for (const at of moments) {
@@ -119,8 +119,8 @@ describe('restorable intervals', () => {
     )
   })
 
-  it('can be subtracted', () => {
-    fc.assert(
+  it('can be subtracted', async () => {
+    await fc.assert(
       fc.property(spans.map(intervalsOf), spans.map(intervalsOf), (a, b) => {
         for (const at of moments)
           assert.equal(within(subtract(a, b), at), within(a, at) && !within(b, at))
@@ -216,12 +216,12 @@ describe('the change index of a restore', () => {
     ['memory', Infinity],
     ['a file', 0],
   ] as const) {
-    it(`keeps the newest timestamp of each key in ${place}`, () => {
+    it(`keeps the newest timestamp of each key in ${place}`, async () => {
       const changes = fc.array(
         fc.tuple(fc.string({ maxLength: 2 }), fc.integer({ min: 1, max: 2 ** 52 })),
         { size: 'medium' },
       )
-      fc.assert(
+      await fc.assert(
         fc.property(changes, (all) => {
           const index = new ChangeIndex(all.length, memoryBytes)
           for (const [key, at] of all) index.add(key, at)

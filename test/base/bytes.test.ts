@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AssertionError } from '../../src/base/assert.ts'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../src/base/bytes.ts'
 import { runs } from '../properties.ts'
@@ -44,8 +44,8 @@ const anyItem: fc.Arbitrary<Item> = fc.oneof(
 )
 
 describe('ByteWriter and ByteReader', () => {
-  it('round-trip any sequence of values, however the buffer grows', () => {
-    fc.assert(
+  it('round-trip any sequence of values, however the buffer grows', async () => {
+    await fc.assert(
       fc.property(fc.array(anyItem), fc.integer({ min: 1, max: 64 }), (items, initialBytes) => {
         const writer = new ByteWriter(initialBytes)
         for (const [write] of items) write(writer)
@@ -61,8 +61,8 @@ describe('ByteWriter and ByteReader', () => {
     )
   })
 
-  it('encode fixed-width integers so that byte order is numeric order', () => {
-    fc.assert(
+  it('encode fixed-width integers so that byte order is numeric order', async () => {
+    await fc.assert(
       fc.property(anyNatural, anyNatural, (a, b) => {
         const [left, right] = [a, b].map((n) => new ByteWriter().u64be(n).finish())
         assert.equal(Math.sign(Buffer.compare(left!, right!)), Math.sign(a - b))
@@ -70,11 +70,11 @@ describe('ByteWriter and ByteReader', () => {
     )
   })
 
-  it('return bytes that later writes and resets do not modify', () => {
+  it('return bytes that later writes and resets do not modify', async () => {
     const anySize = fc.oneof(fc.nat(40), fc.nat(5000), fc.nat(40_000))
     const anyMessage = fc.record({ size: anySize, thrownAway: fc.boolean() })
     const anyMessages = fc.array(anyMessage, { maxLength: 60 })
-    fc.assert(
+    await fc.assert(
       fc.property(anyMessages, fc.integer({ min: 1, max: 20_000 }), (messages, initialBytes) => {
         const writer = new ByteWriter(initialBytes)
         const finished: [Buffer, Buffer][] = []
@@ -118,8 +118,8 @@ describe('ByteWriter and ByteReader', () => {
 })
 
 describe('ByteReader on damaged bytes', () => {
-  it('throws MalformedBytes on every truncation', () => {
-    fc.assert(
+  it('throws MalformedBytes on every truncation', async () => {
+    await fc.assert(
       fc.property(anyItem, (item) => {
         const bytes = item[0](new ByteWriter()).finish()
         for (let length = 0; length < bytes.length; length++) {
@@ -129,9 +129,9 @@ describe('ByteReader on damaged bytes', () => {
     )
   })
 
-  it('throws only MalformedBytes on arbitrary input', () => {
+  it('throws only MalformedBytes on arbitrary input', async () => {
     const reads = ['bool', 'u64be', 'varint', 'bytes', 'latin1', 'utf8', 'i64', 'u32be'] as const
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), fc.constantFrom(...reads), (bytes, read) => {
         const reader = new ByteReader(bytes)
         try {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describeValue } from '../../src/base/describe-value.ts'
 
 describe('describeValue', () => {
@@ -22,9 +22,9 @@ describe('describeValue', () => {
     assert.equal(describeValue('x'.repeat(81)), `${'x'.repeat(80)}…`)
   })
 
-  it('never throws, even if the value cannot be converted to a string', () => {
+  it('never throws, even if the value cannot be converted to a string', async () => {
     const traps = ['toString', 'valueOf', 'toJSON', 'length']
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(fc.anything(), fc.dictionary(fc.constantFrom(...traps), fc.jsonValue())),
         (value) => assert.equal(typeof describeValue(value), 'string'),

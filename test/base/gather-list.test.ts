@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ByteWriter } from '../../src/base/bytes.ts'
 import { contiguous, GatherList } from '../../src/base/gather-list.ts'
 import { runs } from '../properties.ts'
@@ -18,9 +18,9 @@ function delimited(bytes: Buffer): Buffer {
 }
 
 describe('a byte writer that borrows values', () => {
-  it('yields the same bytes however a message ends, and never changes a finished one', () => {
+  it('yields the same bytes however a message ends, and never changes a finished one', async () => {
     const anyMessages = fc.array(fc.tuple(fc.array(anyField, { maxLength: 5 }), anyEnd))
-    fc.assert(
+    await fc.assert(
       fc.property(anyMessages, (messages) => {
         const writer = new ByteWriter()
         const finished: [Buffer | GatherList, Buffer][] = []

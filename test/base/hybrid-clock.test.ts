@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { HybridClock } from '../../src/base/hybrid-clock.ts'
 import { timestamp } from '../../src/base/ids.ts'
 
@@ -15,13 +15,13 @@ describe('HybridClock', () => {
     assert.deepEqual([clock.pin(), clock.pin(), clock.now()], [100, 100, 101])
   })
 
-  it('increases strictly, regardless of the wall clock and merged timestamps', () => {
+  it('increases strictly, regardless of the wall clock and merged timestamps', async () => {
     const step = fc.record({
       wall: fc.integer({ min: 0, max: 1000 }),
       merge: fc.option(fc.integer({ min: 0, max: 2000 })),
       count: fc.integer({ min: 1, max: 5 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step), (steps) => {
         const wall = wallAt(0)
         const clock = new HybridClock(wall)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Key } from '../../src/base/ids.ts'
 import {
   keyBytes,
@@ -16,8 +16,8 @@ import { printable } from '../../src/base/printable.ts'
 const anyText = fc.string({ unit: 'grapheme' })
 
 describe('keys', () => {
-  it('preserve arbitrary bytes', () => {
-    fc.assert(
+  it('preserve arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         const key = keyOfBytes(bytes)
         assert.equal(key.length, bytes.length)
@@ -31,8 +31,8 @@ describe('keys', () => {
     assert.equal(keyOfBytes(bytes), '\x02\x03')
   })
 
-  it('created from text contain its UTF-8 bytes', () => {
-    fc.assert(
+  it('created from text contain its UTF-8 bytes', async () => {
+    await fc.assert(
       fc.property(anyText, (text) => {
         assert.equal(keyOfText(text), keyOfBytes(Buffer.from(text, 'utf8')))
       }),
@@ -40,8 +40,8 @@ describe('keys', () => {
     assert.equal(keyOfText('é'), 'Ã©')
   })
 
-  it('compare as strings in byte order', () => {
-    fc.assert(
+  it('compare as strings in byte order', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), fc.uint8Array(), (a, b) => {
         const left = keyOfBytes(a)
         const right = keyOfBytes(b)
@@ -68,10 +68,10 @@ describe('keys', () => {
     assert.equal(keyOfName('bin\\x5cx64'), 'bin\\x64')
   })
 
-  it('round-trip through their printable names', () => {
+  it('round-trip through their printable names', async () => {
     const tricky = fc.constantFrom('\\', 'x', '\\x41', '\\x5c', '4', 'é', '\x1b', '\xff', '\u2028')
     const texts = fc.array(tricky).map((parts) => Buffer.from(parts.join('')))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array(), texts), (bytes) => {
         const key = keyOfBytes(bytes)
         const name = keyText(key)

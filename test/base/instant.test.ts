@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseInstant } from '../../src/base/instant.ts'
 
 const nanosOf = (date: Date | string): bigint => BigInt(new Date(date).getTime()) * 1_000_000n
 
 describe('ISO 8601 instants', () => {
-  it('agrees with Date on its whole range, at any offset', () => {
+  it('agrees with Date on its whole range, at any offset', async () => {
     const date = fc.date({ noInvalidDate: true })
     const property = fc.property(date, fc.integer({ min: -1439, max: 1439 }), (local, minutes) => {
       const size = new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16)
@@ -14,7 +14,7 @@ describe('ISO 8601 instants', () => {
       assert.equal(parseInstant(text), expected)
       assert.equal(parseInstant(text.replace(/(?<=\d)-(?=.*T)|:/g, '')), expected)
     })
-    fc.assert(property, { seed: 1, numRuns: 1000 })
+    await fc.assert(property, { seed: 1, numRuns: 1000 })
   })
 
   it('reads every form of date and time', () => {

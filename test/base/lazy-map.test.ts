@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { LazyMap, LazySet } from '../../src/base/lazy-map.ts'
 
 const anyChanges = fc.array(
@@ -11,8 +11,8 @@ const anyChanges = fc.array(
 )
 
 describe('LazyMap and LazySet', () => {
-  it('behave like Map and Set', () => {
-    fc.assert(
+  it('behave like Map and Set', async () => {
+    await fc.assert(
       fc.property(anyChanges, (changes) => {
         const maps = [new Map<number, number>(), new LazyMap<number, number>()] as const
         const sets = [new Set<number>(), new LazySet<number>()] as const

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { OperationIds, type Keep, type SentId } from '../../src/base/operation-ids.ts'
 import { FakeTime } from '../client/fake-time.ts'
 
@@ -9,8 +9,8 @@ function make(): { ids: OperationIds; time: FakeTime } {
 }
 
 describe('operation ids', () => {
-  it('keep the low-water mark at the lowest open sequence, for any order of responses', () => {
-    fc.assert(
+  it('keep the low-water mark at the lowest open sequence, for any order of responses', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(5000), { minLength: 1, maxLength: 400 }), (choices) => {
         const { ids } = make()
         const open = new Map<number, SentId>()

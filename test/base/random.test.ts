@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SeededRandom } from '../../src/base/random.ts'
 
 const draws = (random: SeededRandom, count = 20) =>
   Array.from({ length: count }, () => random.float())
 
 describe('SeededRandom', () => {
-  it('is reproducible for a seed and differs between seeds, including those beyond 32 bits', () => {
-    fc.assert(
+  it('is reproducible for a seed and differs between seeds, including those beyond 32 bits', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), fc.maxSafeNat(), (a, b) => {
         fc.pre(a !== b)
         assert.deepEqual(draws(new SeededRandom(a)), draws(new SeededRandom(a)))

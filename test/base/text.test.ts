@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { redacted } from '../../src/base/redacted.ts'
 import { describeValue } from '../../src/base/describe-value.ts'
 import { textPrefix, truncated } from '../../src/base/text.ts'
@@ -8,9 +8,9 @@ import { userNameProblem } from '../../src/base/user-name.ts'
 const UNPAIRED = /\p{Surrogate}/u
 
 describe('shortened text', () => {
-  it('is the longest prefix of whole characters that fits', () => {
+  it('is the longest prefix of whole characters that fits', async () => {
     const texts = fc.string({ unit: fc.constantFrom('a', 'ü', '語', '😀'), maxLength: 20 })
-    fc.assert(
+    await fc.assert(
       fc.property(texts, fc.nat(30), (text, unitsMax) => {
         let expected = ''
         for (const character of text) {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { holds } from './samples.ts'
 import { cyclicComponents, Digraph, EdgeList } from './transactions/digraph.ts'
 
@@ -29,9 +29,9 @@ function componentsByReach(nodeCount: number, pairs: Pairs): string[] {
 }
 
 describe('strongly connected components', () => {
-  it('are the sets of mutually reachable nodes', () => {
+  it('are the sets of mutually reachable nodes', async () => {
     const node = fc.nat(7)
-    holds(
+    await holds(
       fc.property(fc.array(fc.tuple(node, node), { maxLength: 16 }), (pairs) => {
         const found = cyclicComponents(graphOf(8, pairs)).map((component) =>
           [...component].sort((one, other) => one - other).join(),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isLinearizable } from './brute-force.ts'
 import {
   checkLinearizable,
@@ -211,24 +211,24 @@ function textResponse(state: string, call: TextCall): TextResponse {
 }
 
 describe('linearizability of random histories', () => {
-  it('holds for every correct concurrent register history', () => {
+  it('holds for every correct concurrent register history', async () => {
     const histories = arbitraryOperations(registerModel, registerResponse, REGISTER_CALLS, 60)
-    holds(fc.property(histories, (operations) => verdict(operations) === 'valid'))
+    await holds(fc.property(histories, (operations) => verdict(operations) === 'valid'))
   })
 
-  it('holds for every correct concurrent text history', () => {
+  it('holds for every correct concurrent text history', async () => {
     const histories = arbitraryOperations(textModel, textResponse, TEXT_CALLS, 60)
-    holds(
+    await holds(
       fc.property(histories, (operations) => {
         assert.equal(checkLinearizable(textModel, operations).verdict, 'valid')
       }),
     )
   })
 
-  it('agrees with exhaustive search on register histories with a falsified response', () => {
+  it('agrees with exhaustive search on register histories with a falsified response', async () => {
     const histories = arbitraryOperations(registerModel, registerResponse, REGISTER_CALLS, 7)
     const counts = { valid: 0, invalid: 0, unknown: 0 }
-    holds(
+    await holds(
       fc.property(histories, fc.nat(6), fc.nat(3), (operations, liar, value) => {
         const reported = operations.map((one, index) => (index === liar ? lying(one, value) : one))
         const found = verdict(reported)
@@ -241,9 +241,9 @@ describe('linearizability of random histories', () => {
     assert(counts.valid > 500 && counts.invalid > 500, JSON.stringify(counts))
   })
 
-  it('agrees with exhaustive search on text histories with a falsified response', () => {
+  it('agrees with exhaustive search on text histories with a falsified response', async () => {
     const histories = arbitraryOperations(textModel, textResponse, TEXT_CALLS, 7)
-    holds(
+    await holds(
       fc.property(histories, fc.nat(6), (operations, liar) => {
         const reported = operations.map((one, index): typeof one =>
           index === liar && one.outcome.type === 'ok' && one.call.f === 'get'

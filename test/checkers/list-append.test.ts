@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isExplained } from './brute-force.ts'
 import {
   checkListAppend,
@@ -326,13 +326,13 @@ describe('list-append histories: rules and bounds', () => {
 })
 
 describe('random list-append histories', () => {
-  it('are valid if overlapping transactions committed serially', () => {
-    holds(fc.property(arbitraryTransactions(40, false), expectValid), 300)
+  it('are valid if overlapping transactions committed serially', async () => {
+    await holds(fc.property(arbitraryTransactions(40, false), expectValid), 300)
   })
 
-  it('get the same verdicts as from exhaustive search', () => {
+  it('get the same verdicts as from exhaustive search', async () => {
     const counts = { valid: 0, invalid: 0, unknown: 0 }
-    holds(
+    await holds(
       fc.property(arbitraryTransactions(5, true), (transactions) => {
         const { models, anomalies } = checkListAppend(transactions)
         for (const model of CONSISTENCY_MODELS) {

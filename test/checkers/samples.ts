@@ -1,5 +1,5 @@
 /** Builders for the checkers' tests: explicit histories and random ones. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Element, ListStep, ListTransaction, Operation, Process } from './history.ts'
 import type { Model } from './model.ts'
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isLinearizable } from './brute-force.ts'
 import {
   checkLinearizable,
@@ -125,17 +125,17 @@ describe('the model of a stored key, with random histories', () => {
     return tries.find((each) => storeModel.step(state, call, { type: 'ok', response: each }))!
   }
 
-  it('accepts every correct history', () => {
-    holds(
+  it('accepts every correct history', async () => {
+    await holds(
       fc.property(arbitraryOperations(storeModel, responseTo, calls, 40), (operations) => {
         assert.equal(verdict(operations), 'valid')
       }),
     )
   })
 
-  it('agrees with exhaustive search on histories with a falsified response', () => {
+  it('agrees with exhaustive search on histories with a falsified response', async () => {
     const counts = { valid: 0, invalid: 0 }
-    holds(
+    await holds(
       fc.property(
         arbitraryOperations(storeModel, responseTo, calls, 6),
         fc.nat(5),

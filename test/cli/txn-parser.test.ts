@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keyBytes } from '../../src/base/ids.ts'
 import { CliError } from '../../src/base/exit.ts'
 import { nameOfKey } from '../../src/syntax/key-names.ts'
@@ -27,8 +27,8 @@ describe('kvctl: words', () => {
     assert.deepEqual(words(''), [])
   })
 
-  it('survive quoting, whatever is in them', () => {
-    fc.assert(
+  it('survive quoting, whatever is in them', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string({ unit: 'binary' })), (texts) => {
         const quoted = texts.map((text) => `'${text.replaceAll("'", `'"'"'`)}'`)
         assert.deepEqual(
@@ -100,8 +100,8 @@ describe('kvctl txn: operations', () => {
       assert.throws(() => parseOperation(line), { exitCode: 2 }, line)
   })
 
-  it('name every key as kvctl prints it, quoted or not', () => {
-    fc.assert(
+  it('name every key as kvctl prints it, quoted or not', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1 }), (bytes) => {
         const { key } = parseOperation(`get ${quotedWord(nameOfKey(bytes))}`)
         assert.deepEqual(keyBytes(toKey(key)), Buffer.from(bytes))

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keyOfText } from '../../src/base/ids.ts'
 import { determinesPartition, partitionOf } from '../../src/model/token.ts'
 import { decodeOrderedKey, orderedKey } from '../../src/client/index.ts'
@@ -21,9 +21,9 @@ const aDate = fc.date({
 const bytesOrder = (a: string, b: string) => Buffer.compare(Buffer.from(a), Buffer.from(b))
 
 describe('orderedKey', () => {
-  it('sorts by its parts', () => {
+  it('sorts by its parts', async () => {
     const aTuple = fc.tuple(aText, anInteger, aDate)
-    fc.assert(
+    await fc.assert(
       fc.property(aTuple, aTuple, fc.nat(2), (a, other, shared) => {
         const b = other.map((part, at) => (at < shared ? a[at]! : part)) as typeof a
         const expected =
@@ -34,8 +34,8 @@ describe('orderedKey', () => {
     )
   })
 
-  it('is a prefix only of the keys that extend its parts, and text never becomes a tag', () => {
-    fc.assert(
+  it('is a prefix only of the keys that extend its parts, and text never becomes a tag', async () => {
+    await fc.assert(
       fc.property(aText, aText, aText, (a, b, rest) => {
         assert.equal(orderedKey(b, rest).startsWith(orderedKey(a)), a === b)
         assert(!determinesPartition(keyOfText(orderedKey(a, b)), { kind: 'key' }))
@@ -74,11 +74,11 @@ describe('orderedKey', () => {
 })
 
 describe('decodeOrderedKey', () => {
-  it('returns the parts of a key', () => {
+  it('returns the parts of a key', async () => {
     const aTag = fc.record({ tag: aText.filter((text) => text !== '') }, { noNullPrototype: true })
     const types = ['string', 'bigint', 'date', { tag: 'string' }, 'number'] as const
     const aNumber = fc.maxSafeInteger()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.tuple(aText, anInteger, aDate, aTag, aNumber), (parts) => {
         assert.deepEqual(decodeOrderedKey(orderedKey(...parts), types), parts)
       }),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { bytes, duration } from '../../src/config/units.ts'
 
 describe('sizes and durations', () => {
@@ -33,8 +33,8 @@ describe('sizes and durations', () => {
     assert(!duration.safeParse(undefined).success)
   })
 
-  it('are rounded to the nearest integer', () => {
-    fc.assert(
+  it('are rounded to the nearest integer', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 1e6, noNaN: true }), (number) => {
         const text = number.toFixed(3)
         assert.equal(bytes.parse(`${text}KiB`), Math.round(Number(text) * 1024))

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { diffSides } from '../../src/console/server/keys/diff.ts'
 import { shownValue } from '../../src/console/server/keys/values.ts'
 import { runs } from '../properties.ts'
@@ -24,13 +24,14 @@ describe('console diff', () => {
     ])
   })
 
-  it('shows every side completely and in order', () => {
+  it('shows every side completely and in order', async () => {
     const text = fc
       .array(fc.constantFrom('a', 'b', 'c d', '', '😀'), { maxLength: 8 })
       .map((it) => it.join('\n'))
-    fc.assert(
-      fc.property(text, text, text, (...texts) => {
-        const blocks = diffSides(...texts)
+    await fc.assert(
+      fc.property(text, text, text, (base, theirs, mine) => {
+        const texts = [base, theirs, mine]
+        const blocks = diffSides(base, theirs, mine)
         const shown = SIDES.map((side) =>
           blocks.flatMap((block) => block[side].map((span) => span.text)).join(''),
         )

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
 import { channelCredentials, nameOfServer } from '../../src/net/grpc/tls.ts'
 import { ERROR_TRAILER } from '../../src/net/wire/error-codec.ts'
@@ -174,12 +174,12 @@ function sendEverything(nodes: number, isSecure: boolean): void {
   }
 
   /** Texts that are cut inside a character at both even and odd limits, plus random ones. */
-  const texts = (count: number): string[] => [
+  const texts = async (count: number): Promise<string[]> => [
     ...['', 'k'].map((prefix) => prefix + '😀'.repeat(300)),
-    ...fc.sample(
+    ...(await fc.sample(
       awkwardText.filter((text) => Buffer.byteLength(text) < 4000),
       { seed: SEED, numRuns: count },
-    ),
+    )),
   ]
 
   it('succeed when valid, and name the key without corruption when a shard rejects them', async () => {
@@ -193,7 +193,7 @@ function sendEverything(nodes: number, isSecure: boolean): void {
         assert.doesNotMatch(error.message!, /\ufffd/)
       }
     }
-    const all = [...new Set(texts(RUNS / 4))]
+    const all = [...new Set(await texts(RUNS / 4))]
     await Promise.all(
       all.flatMap((text) => [send(`u.${text}`, unary), send(`s.${text}`, validOnSession)]),
     )
@@ -213,17 +213,13 @@ function sendEverything(nodes: number, isSecure: boolean): void {
     send: (target: Target, bytes: Buffer) => Promise<Failure>,
   ): Promise<void> {
     const requests = targets.map((target) => anyMessage(typeOf(target)))
-    const property = fc.asyncProperty(
-      fc.tuple(...requests),
-      fc.nat(7),
-      async (messages, corrupted) => {
-        const sent = targets.map((target, at) => {
-          const bytes = encode(typeOf(target), messages[at]!)
-          return send(target, at % 8 === corrupted ? withInvalidUtf8(bytes) : bytes)
-        })
-        await Promise.all(sent)
-      },
-    )
+    const property = fc.property(fc.tuple(...requests), fc.nat(7), async (messages, corrupted) => {
+      const sent = targets.map((target, at) => {
+        const bytes = encode(typeOf(target), messages[at]!)
+        return send(target, at % 8 === corrupted ? withInvalidUtf8(bytes) : bytes)
+      })
+      await Promise.all(sent)
+    })
     await fc.assert(property, { seed: SEED, numRuns: RUNS, endOnFailure: true })
   }
 

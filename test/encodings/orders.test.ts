@@ -1,6 +1,6 @@
 /** Comparisons, order-preserving encodings and ranges, against `Buffer.compare` and `<`. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { directoryOf, parsePath } from '../../src/backup/repository/paths.ts'
 import { byPosition, endOfPrefix, type Key } from '../../src/base/ids.ts'
 import { QueueKeys } from '../../src/client/recipes/queue-keys.ts'
@@ -45,11 +45,11 @@ function order(first: readonly Part[], second: readonly Part[]): number {
 }
 
 /** Asserts that `compare` orders tuples part by part. Pairs share any number of leading parts. */
-function orders<Tuple extends Part[]>(
+async function orders<Tuple extends Part[]>(
   tuples: fc.Arbitrary<Tuple>,
   compare: (a: Tuple, b: Tuple) => number,
-): void {
-  holds(
+): Promise<void> {
+  await holds(
     fc.property(tuples, tuples, fc.nat(), (a, other, shared) => {
       const b = other.map((part, at) => (at < shared % (a.length + 1) ? a[at]! : part)) as Tuple
       assert.equal(Math.sign(compare(a, b)), order(a, b))
@@ -58,24 +58,24 @@ function orders<Tuple extends Part[]>(
   )
 }
 
-function keepsOrder<Tuple extends Part[]>(
+async function keepsOrder<Tuple extends Part[]>(
   tuples: fc.Arbitrary<Tuple>,
   encode: (tuple: Tuple) => Part,
-): void {
-  orders(tuples, (a, b) => order([encode(a)], [encode(b)]))
+): Promise<void> {
+  await orders(tuples, (a, b) => order([encode(a)], [encode(b)]))
 }
 
 describe('the order of', () => {
-  it('positions on the ring is by token and key', () => {
+  it('positions on the ring is by token and key', async () => {
     const places = fc.tuple(anyUint32, anyKey)
     const placeOf = ([token, key]: [number, Key]) => ({ token, key })
-    orders(places, (a, b) => byPosition(placeOf(a), placeOf(b)))
-    orders(places, (a, b) => +isBefore(...b, placeOf(a)) - +isBefore(...a, placeOf(b)))
+    await orders(places, (a, b) => byPosition(placeOf(a), placeOf(b)))
+    await orders(places, (a, b) => +isBefore(...b, placeOf(a)) - +isBefore(...a, placeOf(b)))
   })
 
-  it('dots is by counter and actor', () => {
+  it('dots is by counter and actor', async () => {
     const dotOf = ([counter, actor]: [number, string]) => ({ counter, actor })
-    orders(fc.tuple(anyUint53, anyText), (a, b) => compareDots(dotOf(a), dotOf(b)))
+    await orders(fc.tuple(anyUint53, anyText), (a, b) => compareDots(dotOf(a), dotOf(b)))
   })
 
   for (const [type, values] of Object.entries({
@@ -83,8 +83,8 @@ describe('the order of', () => {
     string: anyText,
     bytes: anyBytes,
   })) {
-    it(`${type} values in the conditions of a transaction is the natural one`, () => {
-      orders(fc.tuple<[Part]>(values), ([a], [b]) => {
+    it(`${type} values in the conditions of a transaction is the natural one`, async () => {
+      await orders(fc.tuple<[Part]>(values), ([a], [b]) => {
         const head = { timestamp: 1 as never, value: { type, value: a } as Value }
         const [less, equal, greater, unequal] = ['<', '=', '>', '!='].map((relation) =>
           evaluateCompare({ kind: 'value', relation, value: { type, value: b } } as never, head),
@@ -95,29 +95,29 @@ describe('the order of', () => {
     })
   }
 
-  it('garbage lists is by replica, keyspace, due time and serial', () => {
-    keepsOrder(fc.tuple(anyId, anyId, anyId, anyUint53, anyUint53), (parts) => {
+  it('garbage lists is by replica, keyspace, due time and serial', async () => {
+    await keepsOrder(fc.tuple(anyId, anyId, anyId, anyUint53, anyUint53), (parts) => {
       assert.equal(decodeGarbageKey(garbageKey(...parts)), parts[3])
       return garbageKey(...parts)
     })
   })
 
-  it('the rows of the key index is by keyspace, key and segment', () => {
-    keepsOrder(fc.tuple(anyId, anyKey, anyId), ([keyspace, key, segment]) =>
+  it('the rows of the key index is by keyspace, key and segment', async () => {
+    await keepsOrder(fc.tuple(anyId, anyKey, anyId), ([keyspace, key, segment]) =>
       new IndexTable().keyOf(segment, { keyspace, key }),
     )
   })
 
-  it('waiting jobs is by due time and id', () => {
+  it('waiting jobs is by due time and id', async () => {
     const keys = new QueueKeys('mail', { keyspace: '' })
-    keepsOrder(fc.tuple(anyUint53, anyText), ([due, id]) => {
+    await keepsOrder(fc.tuple(anyUint53, anyText), ([due, id]) => {
       assert.equal(keys.dueOf(keys.readyKey(due, id)), due)
       return keys.readyKey(due, id)
     })
   })
 
-  it('the directories of a backup is by time', () => {
-    keepsOrder(fc.tuple(unsigned(52), unsigned(52)), ([from, length]) => {
+  it('the directories of a backup is by time', async () => {
+    await keepsOrder(fc.tuple(unsigned(52), unsigned(52)), ([from, length]) => {
       const span = { from, to: from + length + 1 }
       assert.deepEqual(parsePath(`${directoryOf(span)}a`), { span, name: 'a' })
       return directoryOf(span)
@@ -129,8 +129,8 @@ describe('a range', () => {
   const isIn = (key: string, start: string, end: string) =>
     key >= start && (end === '' || key < end)
 
-  it('up to the successor of a prefix holds exactly the keys with that prefix', () => {
-    holds(
+  it('up to the successor of a prefix holds exactly the keys with that prefix', async () => {
+    await holds(
       fc.property(anyBound, anyBound, anyBound, (shared, a, b) => {
         const [prefix, key] = [(shared + a) as Key, shared + b]
         assert.equal(isIn(key, prefix, endOfPrefix(prefix)), key.startsWith(prefix))
@@ -145,7 +145,7 @@ describe('a range', () => {
     )
   })
 
-  it('of a scan holds exactly the keys within all of its bounds, also in the key index', () => {
+  it('of a scan holds exactly the keys within all of its bounds, also in the key index', async () => {
     const aBound = fc.oneof(fc.constant(Buffer.alloc(0)), anyBytes)
     const requests = plain({
       prefix: aBound,
@@ -154,7 +154,7 @@ describe('a range', () => {
       after: aBound,
       reverse: fc.boolean(),
     })
-    holds(
+    await holds(
       fc.property(requests, anyKey, anyId, anyId, (request, key, keyspace, segment) => {
         const [{ prefix, start, end, after, reverse }, bytes] = [request, bytesOf(key)]
         const expected =
@@ -171,7 +171,7 @@ describe('a range', () => {
     )
   })
 
-  it('of tokens is joined, intersected and subtracted as a set', () => {
+  it('of tokens is joined, intersected and subtracted as a set', async () => {
     const aCut = fc.oneof(unsigned(32), fc.constant(2 ** 32))
     const sets = fc
       .tuple(fc.uniqueArray(aCut), fc.nat())
@@ -180,7 +180,7 @@ describe('a range', () => {
           .sort((a, b) => a - b)
           .flatMap((end, at) => (at > 0 && (mask >> at) & 1 ? { start: cuts[at - 1]!, end } : [])),
       )
-    holds(
+    await holds(
       fc.property(sets, sets, (a, b) => {
         for (const token of [...a, ...b].flatMap(({ start, end }) => [
           start - 1,
@@ -201,7 +201,7 @@ describe('a range', () => {
 })
 
 describe('a row of a field index', () => {
-  it('decodes to what it was built from', () => {
+  it('decodes to what it was built from', async () => {
     const rows = plain({
       segment: anyId,
       keyspace: anyId,
@@ -209,7 +209,7 @@ describe('a row of a field index', () => {
       key: anyKey,
       fields: anyKey,
     })
-    holds(
+    await holds(
       fc.property(anyId, rows, (number, row) => {
         const batch = new WriteBatch()
         new IndexTable(number).put(batch, row.segment, row)

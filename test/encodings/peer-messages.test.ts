@@ -1,5 +1,5 @@
 /** Messages between nodes, through their protobuf bytes. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ERROR_TABLE, type ErrorCode } from '../../src/base/errors.ts'
 import { decodePartitionRule } from '../../src/client/dispatch/routes.ts'
 import * as check from '../../src/net/peer/check-codec.ts'

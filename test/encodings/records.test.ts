@@ -1,5 +1,5 @@
 /** Stored records, cursors and tokens. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ERROR_TABLE, type ErrorCode } from '../../src/base/errors.ts'
 import { DEFAULT_KEYSPACE, TOKEN_END } from '../../src/base/ids.ts'
 import { decodeSyncToken, encodeSyncToken } from '../../src/net/wire/sync-token.ts'
@@ -88,7 +88,7 @@ describe('encoding and decoding a cursor', () => {
   )
 
   const resolvedRanges = fc
-    .tuple(fc.uniqueArray(anyUint32), fc.infiniteStream(aTime))
+    .tuple(fc.uniqueArray(anyUint32), fc.iterator(aTime, { minLength: Infinity }))
     .map(([cuts, times]) => {
       const starts = [...new Set([0, ...cuts])].sort((a, b) => a - b)
       return [...times.take(starts.length)].map((resolved, at) => ({

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { holds } from '../properties.ts'
 
 /** Declares the test that `through`, which encodes and decodes, returns every value unchanged. */
@@ -9,8 +9,8 @@ export function roundTrips<T>(
   through: (value: T) => unknown,
   count = 100,
 ): void {
-  it(`returns ${what} unchanged`, () => {
-    holds(
+  it(`returns ${what} unchanged`, async () => {
+    await holds(
       fc.property(values, (value) => assert.deepEqual(dataOf(through(value)), dataOf(value))),
       count,
     )

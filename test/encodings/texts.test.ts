@@ -1,5 +1,5 @@
 /** The text forms of documents, keys and bytes. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { quoted } from '../../src/base/printable.ts'
 import { decodeText } from '../../src/base/text-encoding.ts'
 import { fromJson, toJson } from '../../src/client/api/offline/offline-json.ts'

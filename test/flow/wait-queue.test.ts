@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { currentScope, runInScope } from '../../src/flow/request-scope.ts'
 import { WaitQueue } from '../../src/flow/wait-queue.ts'
 import type { TimedCall, Waiter } from '../../src/flow/waiter.ts'
@@ -143,8 +143,8 @@ describe('a wait queue under any sequence of events', () => {
     return { time, options, all, running, queue, fits, waiting, firstOf, arrive, finish }
   }
 
-  it('ends each waiter once and in order, and leaves none waiting while it has room', () => {
-    fc.assert(
+  it('ends each waiter once and in order, and leaves none waiting while it has room', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const { time, options, all, queue, fits, waiting, firstOf, arrive, finish } = rig()
         const pass = (ms: number) => {
@@ -179,9 +179,9 @@ describe('a wait queue under any sequence of events', () => {
     )
   })
 
-  it('starves no waiter, however many requests arrive later', () => {
+  it('starves no waiter, however many requests arrive later', async () => {
     const connections = fc.array(fc.nat(CONNECTIONS - 1), { minLength: 1, maxLength: 20 })
-    fc.assert(
+    await fc.assert(
       fc.property(connections, connections, (earlier, flood) => {
         const { time, arrive, finish, waiting } = rig()
         const early = earlier.map((connection) => arrive(connection, 3, Infinity))

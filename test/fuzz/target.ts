@@ -1,5 +1,6 @@
 /** A fuzz target: a decoder and a generator of valid input for it. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
+import { xoroshiro128plus } from 'pure-rand/generator/xoroshiro128plus'
 import { BackupError } from '../../src/backup/errors.ts'
 import { MalformedBytes } from '../../src/base/bytes.ts'
 import { FatalError, RingKvError } from '../../src/base/errors.ts'
@@ -36,6 +37,8 @@ export function isTyped(error: unknown): boolean {
 }
 
 const SAMPLES = 64
+/** One in this many values is drawn from the boundaries of its range. */
+const BIAS = 3
 
 /** Samples from a fast-check arbitrary, generated once on first use. */
 export function samplesOf<T>(
@@ -44,9 +47,13 @@ export function samplesOf<T>(
 ): Target['sample'] {
   let samples: Uint8Array[] | undefined
   return (random) => {
-    samples ??= fc
-      .sample(arbitrary, { numRuns: SAMPLES, seed: random.integer(0, 2 ** 31 - 1) })
-      .map((value) => Buffer.from(encode(value)))
+    if (samples === undefined) {
+      // `fc.sample` is asynchronous.
+      const source = new fc.Random(xoroshiro128plus(random.integer(0, 2 ** 31 - 1)))
+      samples = Array.from({ length: SAMPLES }, () =>
+        Buffer.from(encode(arbitrary.generate(source, BIAS).value)),
+      )
+    }
     return oneOf(random, samples)
   }
 }

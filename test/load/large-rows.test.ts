@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { typedValue } from '../../src/client/wire/values.ts'
 import type { InputOptions } from '../../src/load/input.ts'
 import { lineRecords } from '../../src/load/json-records.ts'
@@ -52,9 +52,9 @@ describe('kvctl load, given a value far above the limit,', () => {
     }
   })
 
-  it('never refuses a value that fits', () => {
+  it('never refuses a value that fits', async () => {
     const scalar = fc.constantFrom(0, '', ',[', { int: '0' }, { bytes: '' })
-    holds(
+    await holds(
       fc.property(fc.oneof(fc.array(scalar), fc.jsonValue({ maxDepth: 3 })), (value) => {
         const text = JSON.stringify(value, null, 4)
         const bytes = valueBytes(typedValue(valueOfJson(text)))

@@ -1,6 +1,6 @@
 /** Ordinary JSON and CSV files: documents, whole rows, maps and the output of etcdctl. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { json } from '../../src/client/index.ts'
 import { openInput, type InputOptions } from '../../src/load/input.ts'
 import { membersOfJson } from '../../src/syntax/exact-json.ts'
@@ -109,13 +109,13 @@ describe('kvctl load: JSON values', () => {
     assert.match((await nested(65)).errors, /more than 64 levels/)
   })
 
-  it('splits any JSON into the parts that JSON.parse finds', () => {
+  it('splits any JSON into the parts that JSON.parse finds', async () => {
     const indent = fc.constantFrom('', ' ', '\r\t')
     const name = fc.string({
       unit: fc.constantFrom('"', '\\', ',', ':', '[', ']', '{', '}', ' ', 'a'),
     })
     const value = fc.oneof(fc.jsonValue({ maxDepth: 2 }), name)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(name, value), indent, (object, space) => {
         const map = JSON.stringify(object, undefined, space)
         const parse = (text: string): unknown => JSON.parse(text)

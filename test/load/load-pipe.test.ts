@@ -1,7 +1,7 @@
 /** Input from a producer that is still writing. */
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { openInput, type InputOptions } from '../../src/load/input.ts'
 import { PAUSE, withPauses } from '../../src/load/text-stream.ts'
 import { load, read } from './read-input.ts'
@@ -43,7 +43,7 @@ describe('kvctl load: a pipe', () => {
     const { pairs } = await read(text)
     assert.equal(pairs.length, 5)
     const cuts = fc.uniqueArray(fc.integer({ min: 1, max: text.length - 1 }), { maxLength: 40 })
-    const law = fc.asyncProperty(cuts, async (ends) => {
+    const law = fc.property(cuts, async (ends) => {
       const starts = [0, ...ends.sort((a, b) => a - b)]
       const parts = starts.map((start, at) => text.slice(start, starts[at + 1]))
       assert.deepEqual((await piped(parts, {})).pairs, pairs)
@@ -89,7 +89,7 @@ describe('kvctl load: a pipe', () => {
     const rows = fc.integer({ min: 1, max: 16 })
     const inputs = fc.tuple(numbers, numbers, dates, rows, fc.constantFrom(';', ',', '\t'))
     let compared = 0
-    const law = fc.asyncProperty(inputs, async ([prices, lons, ats, count, delimiter]) => {
+    const law = fc.property(inputs, async ([prices, lons, ats, count, delimiter]) => {
       const lines = [
         ['id', 'price', 'place.lon', 'at'],
         ...prices.slice(0, count).map((price, at) => [at, `"${price}"`, `"${lons[at]}"`, ats[at]]),

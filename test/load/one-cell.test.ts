@@ -3,7 +3,7 @@
  * own row, or the load stops and names an option.
  */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { InputOptions } from '../../src/load/input.ts'
 import { runs } from '../properties.ts'
 import { ENCODINGS } from '../text-variants.ts'
@@ -97,7 +97,7 @@ async function others(file: Buffer, options: InputOptions, ids: readonly string[
 describe('kvctl load: one changed cell', () => {
   it('changes no other row of a CSV file, or stops the load and names an option', async () => {
     const seen = { compared: 0, stopped: 0 }
-    const law = fc.asyncProperty(CASES, async (drawn) => {
+    const law = fc.property(CASES, async (drawn) => {
       const { names, options, styles, length, delimiter, ending, row, change } = drawn
       const quoted = (cell: string): string =>
         /["\n]/.test(cell) || cell.includes(delimiter) ? `"${cell.replaceAll('"', '""')}"` : cell
@@ -137,7 +137,7 @@ describe('kvctl load: one changed cell', () => {
       (rows: object[]) => rows.map((it) => JSON.stringify(it, null, 2)).join('\n'),
       (rows: object[]) => JSON.stringify(rows, null, '\t'),
     ]
-    const law = fc.asyncProperty(
+    const law = fc.property(
       fc.constantFrom(...writers),
       fc.constantFrom('id', 'price', 'at', 'header', 'value'),
       fc.nat(2),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { xxh32 } from '@node-rs/xxhash'
 import type { Key } from '../../src/base/ids.ts'
 import { keyBytes, keyOfBytes, keyOfText, keyspaceId, TOKEN_END } from '../../src/base/ids.ts'
@@ -34,9 +34,9 @@ describe('tokenOf', () => {
     assert.equal(tokenOf(keyspaceId(0), 'abc' as Key, WHOLE), 0x32d153ff)
   })
 
-  it('agrees with the native library on every length, seed and rule', () => {
+  it('agrees with the native library on every length, seed and rule', async () => {
     const anyId = fc.integer({ min: 1, max: 2 ** 31 - 1 }).map(keyspaceId)
-    fc.assert(
+    await fc.assert(
       fc.property(anyId, fc.oneof(anyKey, taggyKey), anyRule, (keyspace, key, rule) => {
         const expected = xxh32(keyBytes(partitionOf(key, rule)), keyspace)
         assert.equal(tokenOf(keyspace, key, rule), expected)
@@ -57,11 +57,11 @@ describe('tokenOf', () => {
     }
   })
 
-  it('differs between keyspaces, and under `all` depends on nothing else', () => {
+  it('differs between keyspaces, and under `all` depends on nothing else', async () => {
     const key = keyOfText('user:1')
     assert.notEqual(tokenOf(keyspaceId(1), key, WHOLE), tokenOf(keyspaceId(2), key, WHOLE))
     assert.notEqual(tokenOf(keyspaceId(1), key, ALL), tokenOf(keyspaceId(2), key, ALL))
-    fc.assert(
+    await fc.assert(
       fc.property(anyKey, taggyKey, (a, b) => {
         assert.equal(tokenOf(keyspaceId(3), a, ALL), tokenOf(keyspaceId(3), b, ALL))
       }),
@@ -104,8 +104,8 @@ describe('partitionOf', () => {
     assert.equal(partition('a---b', { kind: 'first', parts: 2, separator: '--' }), 'a---b')
   })
 
-  it('agrees with split and join', () => {
-    fc.assert(
+  it('agrees with split and join', async () => {
+    await fc.assert(
       fc.property(
         taggyKey.filter((key) => !key.includes('{')),
         fc.integer({ min: 1, max: 4 }),

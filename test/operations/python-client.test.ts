@@ -144,7 +144,7 @@ describe('the Python package', () => {
 
       it('reads what the SDK wrote, and writes what the SDK reads as equal', async () => {
         const kv = await secure.cluster.connect()
-        const all = samples()
+        const all = await samples()
         await Promise.all(
           all.map(({ key, type, value }) =>
             kv.put(key, type === 'json' ? json(value) : (value as string)),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AssertionError } from '../../src/base/assert.ts'
 import { MalformedBytes } from '../../src/base/bytes.ts'
 import { FatalError } from '../../src/base/errors.ts'
@@ -23,8 +23,8 @@ const overTheWire = (command: PlacementCommand) => decodeCommand(encodeCommand(c
 const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
 
 describe('the placement state machine', () => {
-  it('reaches the same snapshot, byte for byte, and the same replies on every replica', () => {
-    fc.assert(
+  it('reaches the same snapshot, byte for byte, and the same replies on every replica', async () => {
+    await fc.assert(
       fc.property(anyLog, (commands) => {
         const [first, second] = [new PlacementMachine(), new PlacementMachine()]
         commands.forEach((command, at) => {
@@ -37,8 +37,8 @@ describe('the placement state machine', () => {
     )
   })
 
-  it('continues from a snapshot as if it had applied the whole log', () => {
-    fc.assert(
+  it('continues from a snapshot as if it had applied the whole log', async () => {
+    await fc.assert(
       fc.property(anyLog, fc.nat(), (commands, cut) => {
         const at = commands.length === 0 ? 0 : cut % commands.length
         const whole = machineAfter(commands.slice(0, at))
@@ -55,8 +55,8 @@ describe('the placement state machine', () => {
     )
   })
 
-  it('is unchanged by a rejected command', () => {
-    fc.assert(
+  it('is unchanged by a rejected command', async () => {
+    await fc.assert(
       fc.property(anyLog, anyCommand, (commands, last) => {
         const machine = machineAfter(commands)
         const before = machine.toSnapshot()
@@ -75,7 +75,7 @@ describe('the placement state machine', () => {
     )
   })
 
-  it('replies to a known command with any contents, and never throws', () => {
+  it('replies to a known command with any contents, and never throws', async () => {
     const anyTrap = fc.constantFrom({ toString: false }, { valueOf: 1 }, [{ toString: null }])
     const anyField = fc.oneof(
       fc.jsonValue(),
@@ -93,7 +93,7 @@ describe('the placement state machine', () => {
       ...(['alter-keyspace', 'drop-keyspace', 'set-settings', 'operator-add'] as const),
       ...(['operator-advance', 'operator-cancel', 'update-descriptor'] as const),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.boolean(),
         anyCommand,
@@ -140,8 +140,8 @@ describe('the placement state machine', () => {
 })
 
 describe('deltas', () => {
-  it('applied one by one, or fetched from any version, equal the full state', () => {
-    fc.assert(
+  it('applied one by one, or fetched from any version, equal the full state', async () => {
+    await fc.assert(
       fc.property(anyLog, fc.nat(), (commands, join) => {
         const machine = new PlacementMachine()
         const follower = new ClusterView()
@@ -163,8 +163,8 @@ describe('deltas', () => {
     )
   })
 
-  it('are harmless if they are late, duplicated or overlapping', () => {
-    fc.assert(
+  it('are harmless if they are late, duplicated or overlapping', async () => {
+    await fc.assert(
       fc.property(anyLog, fc.array(fc.nat()), (commands, picks) => {
         const machine = new PlacementMachine()
         const deltas = commands.map((command, at) => machine.apply(at + 1, command).changes)
@@ -249,8 +249,8 @@ describe('deltas', () => {
 })
 
 describe('commands and snapshots', () => {
-  it('survive encoding', () => {
-    fc.assert(
+  it('survive encoding', async () => {
+    await fc.assert(
       fc.property(anyCommand, (command) => {
         assert.deepEqual(overTheWire(command), asJson(command))
       }),

@@ -1,5 +1,5 @@
 /** Placement commands for tests: valid defaults to override, and generators for property tests. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   keyspaceId,
   nodeId,
@@ -222,9 +222,7 @@ export const anyCommand = fc.oneof(
   }),
   fc
     .record({ name: anyName, policy: anyPolicy, quotaBytes: fc.nat(100) })
-    .map(({ name, ...changes }) =>
-      keyspaceCommand(name, changes as Partial<CommandOf<'create-keyspace'>>),
-    ),
+    .map(({ name, ...changes }) => keyspaceCommand(name, changes)),
   fc.record({
     kind: fc.constant('alter-keyspace'),
     name: anyName,

@@ -1,5 +1,5 @@
 /** Nodes, layouts and metrics shared by the placement tests. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { NodeId, ShardId } from '../../src/base/ids.ts'
 import { nodeId, shardId, timestamp, TOKEN_END } from '../../src/base/ids.ts'
 import { runToCompletion } from '../../src/base/sliced.ts'

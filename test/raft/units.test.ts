@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { replicaId } from '../../src/base/ids.ts'
 import { silentTrace } from '../../src/base/trace.ts'
 import { Inflights } from '../../src/raft/inflights.ts'
@@ -18,9 +18,9 @@ const voterSets = fc
   .map(([voters, outgoing]) => conf({ voters, votersOutgoing: outgoing }))
 
 describe('raft quorums', () => {
-  it('of two memberships that differ in one voter overlap: both cannot win against each other', () => {
+  it('of two memberships that differ in one voter overlap: both cannot win against each other', async () => {
     const vote = fc.array(fc.boolean(), { minLength: 10, maxLength: 10 })
-    fc.assert(
+    await fc.assert(
       fc.property(voterSets, vote, ({ voters }, grants) => {
         fc.pre(voters.length > 0)
         const larger = conf({ voters: [...voters, 10].map(replicaId) })
@@ -31,9 +31,9 @@ describe('raft quorums', () => {
     )
   })
 
-  it('reach an index exactly if the replicas that have it would win a vote', () => {
+  it('reach an index exactly if the replicas that have it would win a vote', async () => {
     const held = fc.array(fc.integer({ min: 0, max: 5 }), { minLength: 10, maxLength: 10 })
-    fc.assert(
+    await fc.assert(
       fc.property(voterSets, held, fc.integer({ min: 1, max: 6 }), (voters, indexes, index) => {
         const reached = quorumReached(voters, (id) => indexes[id]!)
         const won = quorumVote(voters, (id) => indexes[id]! >= index) === 'won'
@@ -60,9 +60,9 @@ describe('raft memberships', () => {
     },
   )
 
-  it('keep their invariants under any changes, and are not modified by rejected ones', () => {
+  it('keep their invariants under any changes, and are not modified by rejected ones', async () => {
     const start = membershipOf(conf({ voters: [1, 2, 3] }), newProgress)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 12 }), (changes) => {
         let membership: Membership = start
         for (const next of changes) {
@@ -107,13 +107,13 @@ describe('raft memberships', () => {
 })
 
 describe('raft in-flight window', () => {
-  it('behaves like a list of (index, bytes)', () => {
+  it('behaves like a list of (index, bytes)', async () => {
     const operation = fc.oneof(
       fc.record({ add: fc.integer({ min: 0, max: 5 }) }),
       fc.record({ free: fc.integer({ min: 0, max: 8 }) }),
     )
     const limits = { messages: 20, bytes: 40 }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 100 }), (operations) => {
         const window = new Inflights(limits)
         let model: { index: number; bytes: number }[] = []

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { COUNTS_CHILDREN, cpuSeconds } from './cpu-time.ts'
 import { runJobs } from './pool.ts'
 import { Report } from './report.ts'
@@ -54,8 +54,8 @@ describe('the test runner', () => {
     assert(cpuSeconds() - before >= 0.18)
   })
 
-  it('seeds properties', () => {
-    assert.deepEqual(fc.sample(fc.integer(), 20), fc.sample(fc.integer(), 20))
+  it('seeds properties', async () => {
+    assert.deepEqual(await fc.sample(fc.integer(), 20), await fc.sample(fc.integer(), 20))
   })
 
   it('counts errors, warnings, early exits and unexpected skips as failures', async () => {

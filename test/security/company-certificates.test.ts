@@ -78,7 +78,7 @@ describe('certificates from another PKI', () => {
       cipher: 'aes-256-cbc',
       passphrase: 'secret',
     })
-    return { ...pki.credentials([lower], [node]), key: pki.write(String(text)) }
+    return { ...pki.credentials([lower], [node]), key: pki.write(text) }
   }
   const FAULTS: [string, () => CredentialFiles, RegExp][] = [
     [

@@ -20,7 +20,7 @@ import { readSigner } from '../../src/security/signer.ts'
 import { TemporaryDirectory } from '../storage/temporary-directory.ts'
 
 const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-const PEM = String(privateKey.export({ type: 'pkcs8', format: 'pem' }))
+const PEM = privateKey.export({ type: 'pkcs8', format: 'pem' })
 const DER = privateKey.export({ type: 'pkcs8', format: 'der' })
 const HEX = randomBytes(32).toString('hex')
 const SECRETS = {

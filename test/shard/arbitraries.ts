@@ -1,5 +1,5 @@
 /** Generators of random commands, batches, reads and replies. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ABORT_CODES } from '../../src/txn/abort-codes.ts'
 import { ByteWriter } from '../../src/base/bytes.ts'
 import { ERROR_TABLE, type ErrorCode } from '../../src/base/errors.ts'

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId, replicaId, shardId, token, TOKEN_END } from '../../src/base/ids.ts'
 import type { Descriptor } from '../../src/shard/descriptor.ts'
 import {
@@ -34,11 +34,11 @@ describe('a descriptor', () => {
     assert.ok(rangeContains(good.range, token(TOKEN_END - 1)))
   })
 
-  it('overlaps another if they share a token', () => {
+  it('overlaps another if they share a token', async () => {
     const anyRange = fc
       .tuple(fc.integer({ min: 0, max: 12 }), fc.integer({ min: 1, max: 5 }))
       .map(([start, length]) => ({ start, end: start + length }))
-    fc.assert(
+    await fc.assert(
       fc.property(anyRange, anyRange, (a, b) => {
         const tokens = Array.from({ length: 20 }, (_, at) => token(at))
         const shared = tokens.some((at) => rangeContains(a, at) && rangeContains(b, at))

@@ -5,7 +5,7 @@
  * separately.
  */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keyOfText, operationKey, timestamp, type OperationId } from '../../src/base/ids.ts'
 import type { Command, WriteOperation } from '../../src/shard/messages/command.ts'
 import { metaKey } from '../../src/shard/rows/keys.ts'
@@ -353,8 +353,8 @@ function say(reply: CommandReply): string {
 }
 
 describe('a shard of three replicas', () => {
-  it('matches the reference model regardless of caching, flushing and restarts', () => {
-    fc.assert(
+  it('matches the reference model regardless of caching, flushing and restarts', async () => {
+    await fc.assert(
       fc.property(fc.array(turn, { minLength: 1, maxLength: 40 }), (turns) => {
         const history = new History()
         for (const each of turns) history.run(each)

@@ -1,6 +1,6 @@
 /** Shard splits: what both halves inherit, and when a split has no effect. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   keyOfText,
   nodeId,
@@ -404,8 +404,8 @@ describe('replicas that apply a split', () => {
       step.kind === 'remove' ? remove(step.name) : increment(step.name, step.by),
     )
 
-  it('produce the same halves and lose nothing, regardless of caches, batches and restarts', () => {
-    fc.assert(
+  it('produce the same halves and lose nothing, regardless of caches, batches and restarts', async () => {
+    await fc.assert(
       fc.property(
         fc.array(aStep, { maxLength: 40 }),
         fc.array(aStep, { maxLength: 40 }),

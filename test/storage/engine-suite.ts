@@ -1,6 +1,6 @@
 /** The contract tests for every engine, run on RocksDB and on the in-memory engine. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { RingKvError } from '../../src/base/errors.ts'
 import { GatherList } from '../../src/base/gather-list.ts'
 import { type Engine, scanPages } from '../../src/storage/engine.ts'
@@ -275,7 +275,7 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
     it('behaves as a sorted map under any batches', async () => {
       const model = new Map<string, string>()
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           operations,
           shortKey,
           shortKey,

@@ -1,6 +1,6 @@
 /** Model-based tests of the log's in-memory structures against plain arrays. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Entry } from '../../src/raft/messages.ts'
 import { EntryIndex } from '../../src/storage/entry-index.ts'
 import { cachedBytes, CachedTail, TailCache } from '../../src/storage/tail-cache.ts'
@@ -17,8 +17,8 @@ const step = fc.oneof(
 )
 
 describe('entry index', () => {
-  it('returns what was stored for each entry, under any pushes, truncations and compactions', () => {
-    fc.assert(
+  it('returns what was stored for each entry, under any pushes, truncations and compactions', async () => {
+    await fc.assert(
       fc.property(fc.nat(100), fc.array(step, { maxLength: 60 }), (before, steps) => {
         const index = new EntryIndex(before)
         let base = before
@@ -66,13 +66,13 @@ describe('entry index', () => {
 })
 
 describe('tail cache', () => {
-  it('keeps a contiguous run of the newest entries of each shard within its limit', () => {
+  it('keeps a contiguous run of the newest entries of each shard within its limit', async () => {
     const tailStep = fc.record({
       shard: fc.nat(2),
       kind: fc.constantFrom('push', 'push', 'push', 'truncate', 'compact'),
       n: fc.integer({ min: 1, max: 12 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 100, max: 5000 }),
         fc.array(tailStep, { maxLength: 200 }),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../src/base/bytes.ts'
 import { replicaId, segment, shardId } from '../../src/base/ids.ts'
 import type { Entry, EntryType } from '../../src/raft/messages.ts'
@@ -27,8 +27,8 @@ const u32 = fc.integer({ min: 0, max: 0xffff_ffff })
 const sequence = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER })
 
 describe('log frame', () => {
-  it('round-trips, padded to whole pages', () => {
-    fc.assert(
+  it('round-trips, padded to whole pages', async () => {
+    await fc.assert(
       fc.property(content, sequence, u32, (bytes, number, seed) => {
         const frame = makeFrame(bytes, number, seed)
         assert.equal(frame.length % PAGE_BYTES, 0)
@@ -39,8 +39,8 @@ describe('log frame', () => {
     )
   })
 
-  it('fails validation if a bit is flipped', () => {
-    fc.assert(
+  it('fails validation if a bit is flipped', async () => {
+    await fc.assert(
       fc.property(content, sequence, u32, fc.nat(), (bytes, number, seed, where) => {
         const frame = makeFrame(bytes, number, seed)
         const bit = where % ((16 + bytes.length) * 8)
@@ -50,8 +50,8 @@ describe('log frame', () => {
     )
   })
 
-  it('fails validation if it is truncated, whether the remainder is missing or zero', () => {
-    fc.assert(
+  it('fails validation if it is truncated, whether the remainder is missing or zero', async () => {
+    await fc.assert(
       fc.property(content, sequence, u32, fc.nat(), (bytes, number, seed, where) => {
         const frame = makeFrame(Buffer.concat([bytes, Buffer.from([1])]), number, seed)
         const cut = where % (17 + bytes.length)
@@ -62,8 +62,8 @@ describe('log frame', () => {
     )
   })
 
-  it('fails validation under another generation', () => {
-    fc.assert(
+  it('fails validation under another generation', async () => {
+    await fc.assert(
       fc.property(content, sequence, u32, u32, u32, (bytes, number, salt, one, other) => {
         fc.pre(one !== other)
         const frame = makeFrame(bytes, number, frameSeed(one, salt))
@@ -90,8 +90,8 @@ describe('log frame', () => {
 })
 
 describe('log file header', () => {
-  it('round-trips', () => {
-    fc.assert(
+  it('round-trips', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 0xffff_ffff }), u32, (generation, salt) => {
         const found = decodeFileHeader(encodeFileHeader(generation, salt))
         assert.deepEqual(found, { kind: 'valid', generation, salt })
@@ -180,8 +180,8 @@ function visitorInto(calls: Call[]): records.RecordVisitor {
 }
 
 describe('log records', () => {
-  it('are read back in the order in which they were written', () => {
-    fc.assert(
+  it('are read back in the order in which they were written', async () => {
+    await fc.assert(
       fc.property(fc.array(record, { maxLength: 20 }), (list) => {
         const writer = new ByteWriter()
         for (const { write } of list) write(writer)
@@ -195,8 +195,8 @@ describe('log records', () => {
     )
   })
 
-  it('are rejected if truncated in the middle of a record', () => {
-    fc.assert(
+  it('are rejected if truncated in the middle of a record', async () => {
+    await fc.assert(
       fc.property(record, fc.nat(), ({ write }, where) => {
         const writer = new ByteWriter()
         write(writer)
@@ -218,8 +218,8 @@ describe('log records', () => {
     )
   })
 
-  it('let an entry be read individually from its offset, and only under its own identity', () => {
-    fc.assert(
+  it('let an entry be read individually from its offset, and only under its own identity', async () => {
+    await fc.assert(
       fc.property(
         shard,
         replica,

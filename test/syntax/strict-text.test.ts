@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { isUtf8 } from 'node:buffer'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeText } from '../../src/base/text-encoding.ts'
 import { parseScript } from '../../src/cli/kvctl/keys/txn-parser.ts'
 import { checkArguments } from '../../src/syntax/strict-text.ts'
 import { ENCODINGS } from '../text-variants.ts'
 
 describe('input text', () => {
-  it('is decoded exactly, or rejected with its name', () => {
+  it('is decoded exactly, or rejected with its name', async () => {
     const text = fc.string({ unit: 'binary' }).map((part) => Buffer.from(part))
-    fc.assert(
+    await fc.assert(
       fc.property(text, fc.uint8Array({ maxLength: 4 }), (before, after) => {
         const bytes = Buffer.concat([before, after])
         const decode = () => decodeText(bytes, 'me.jpg', { ignoreBOM: true })

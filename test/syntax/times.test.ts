@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { formatTimestamp, parseMoment, parseTime } from '../../src/syntax/times.ts'
 
 const NOW = 1_795_396_875_064_000
 
 describe('kvctl: times', () => {
-  it('identify the same version when printed and parsed again', () => {
-    fc.assert(
+  it('identify the same version when printed and parsed again', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), (micros) => {
         assert.equal(parseMoment(formatTimestamp(micros)), micros)
         assert.equal(parseMoment(String(micros)), micros)

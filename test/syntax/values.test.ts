@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { jsonOfKey } from '../../src/syntax/exact-json.ts'
 import { CliError } from '../../src/base/exit.ts'
 import { parseLoadLine } from '../../src/load/json-records.ts'
@@ -140,8 +140,8 @@ describe('kvctl: values', () => {
     assert.throws(() => rawValue(['a']), /-o json/)
   })
 
-  it('keep every bit through JSON', () => {
-    fc.assert(
+  it('keep every bit through JSON', async () => {
+    await fc.assert(
       fc.property(anyValue, (value) => {
         const text = stringifyExactly(jsonOfValue(value), 2)
         assert.deepEqual(valueOfJson(text), value)
@@ -156,8 +156,8 @@ describe('kvctl: values', () => {
     }
   })
 
-  it('that are documents are read back from their plain form', () => {
-    fc.assert(
+  it('that are documents are read back from their plain form', async () => {
+    await fc.assert(
       fc.property(document, (value) => {
         assert.deepEqual(parseValue(plainValue(value), { document: true }), value)
       }),
@@ -197,8 +197,8 @@ describe('kvctl: values', () => {
 })
 
 describe('kvctl load: lines', () => {
-  it('read back exactly what scan -o json wrote', () => {
-    fc.assert(
+  it('read back exactly what scan -o json wrote', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 1, maxLength: 20 }),
         anyValue,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SeededRandom } from '../../src/base/random.ts'
 import type { Evaluation } from '../../src/versions/evaluate.ts'
 import { counterOf } from '../../src/versions/vector-clock.ts'
@@ -60,8 +60,8 @@ function orders<One>(all: readonly One[]): One[][] {
 }
 
 describe('comparison and resolution', () => {
-  it('are deterministic', () => {
-    holds(
+  it('are deterministic', async () => {
+    await holds(
       fc.property(arbitrarySeed, (seed) => {
         runHistory(seed, (model, write, evaluation) => {
           assert.deepEqual(model.evaluate(write, model.now), evaluation)
@@ -71,9 +71,9 @@ describe('comparison and resolution', () => {
     )
   })
 
-  it('produce clocks that dominate the head, the context and the own dots', () => {
+  it('produce clocks that dominate the head, the context and the own dots', async () => {
     const seen: Record<string, number> = {}
-    holds(
+    await holds(
       fc.property(arbitrarySeed, (seed) => {
         runHistory(seed, ({ head }, { context, actor, ownDots }, evaluation) => {
           if (evaluation.kind !== 'write') return
@@ -92,8 +92,8 @@ describe('comparison and resolution', () => {
     }
   })
 
-  it('resolve a conflict once: neither ancestor conflicts with the result again', () => {
-    holds(
+  it('resolve a conflict once: neither ancestor conflicts with the result again', async () => {
+    await holds(
       fc.property(arbitrarySeed, (seed) => {
         runHistory(seed, (model, write, evaluation) => {
           if (evaluation.kind !== 'write' || evaluation.conflict === undefined) return
@@ -110,8 +110,8 @@ describe('comparison and resolution', () => {
     )
   })
 
-  it('lose no accepted update: it is in the result, in history, or in the conflict log', () => {
-    holds(
+  it('lose no accepted update: it is in the result, in history, or in the conflict log', async () => {
+    await holds(
       fc.property(arbitrarySeed, (seed) => {
         const accepted: (Value | undefined)[] = []
         const log: (Value | undefined)[] = []
@@ -131,9 +131,9 @@ describe('comparison and resolution', () => {
     )
   })
 
-  it('add both changes of a counter, in either order', () => {
+  it('add both changes of a counter, in either order', async () => {
     const amount = fc.bigInt({ min: -(2n ** 62n), max: 2n ** 62n })
-    holds(
+    await holds(
       fc.property(amount, amount, amount, (base, one, other) => {
         const results = [
           [one, other],
@@ -153,8 +153,8 @@ describe('comparison and resolution', () => {
     )
   })
 
-  it('lose no increment among stale and offline edits of a counter', () => {
-    holds(
+  it('lose no increment among stale and offline edits of a counter', async () => {
+    await holds(
       fc.property(arbitrarySeed, (seed) => {
         const random = new SeededRandom(seed)
         const model = new KeyModel()
@@ -186,10 +186,10 @@ describe('comparison and resolution', () => {
     )
   })
 
-  it('let the last write win, in whatever order the edits arrive', () => {
+  it('let the last write win, in whatever order the edits arrive', async () => {
     const edit = fc.record({ dot: fc.integer({ min: 1011, max: 1014 }), actor: fc.nat(3) })
     const edits = fc.uniqueArray(edit, { selector: ({ actor }) => actor, maxLength: 4 })
-    holds(
+    await holds(
       fc.property(edits, (all) => {
         const results = orders(all).map((order) => {
           const model = new KeyModel({ policy: 'lww' })

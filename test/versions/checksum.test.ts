@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { crc32 } from '@node-rs/crc32'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   CHECKSUM_START,
   checksumOf,
@@ -11,9 +11,9 @@ import {
 import { holds } from './support.ts'
 
 describe('the checksum', () => {
-  it('is the CRC-32 of the concatenated parts', () => {
+  it('is the CRC-32 of the concatenated parts', async () => {
     const part = fc.uint8Array({ maxLength: 300 })
-    holds(
+    await holds(
       fc.property(fc.integer({ min: 0, max: 2 ** 32 - 1 }), part, part, fc.nat(300), (...all) => {
         const [number, first, second, cut] = all
         const end = Math.min(cut, second.length)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { crc32 } from '@node-rs/crc32'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keyOfBytes, keyspaceId, timestamp } from '../../src/base/ids.ts'
 import { decodeContext, encodeContext } from '../../src/versions/context.ts'
 import type { Context } from '../../src/versions/version.ts'
@@ -33,8 +33,8 @@ const plain: Context = {
 }
 
 describe('a context', () => {
-  it('round-trips for its key', () => {
-    holds(
+  it('round-trips for its key', async () => {
+    await holds(
       fc.property(arbitraryContext, arbitraryKey, fc.integer({ min: 1, max: 1e6 }), (...all) => {
         const [context, key, keyspace] = all
         const bytes = encodeContext(keyspaceId(keyspace), key, context)
@@ -44,14 +44,14 @@ describe('a context', () => {
     )
   })
 
-  it('round-trips in the short format, whichever contexts were encoded before and after it', () => {
+  it('round-trips in the short format, whichever contexts were encoded before and after it', async () => {
     const aPlain = fc
       .tuple(fc.constantFrom('a', 'other'), arbitraryTimestamp, fc.boolean())
       .map(([incarnation, at, isAbsent]): Context => {
         const context = { incarnation, timestamp: at, clock: clockOf({ [`@${incarnation}`]: at }) }
         return isAbsent ? { ...context, isAbsent } : context
       })
-    holds(
+    await holds(
       fc.property(fc.array(aPlain), (contexts) => {
         const encoded = contexts.map((context) => encodeContext(KEYSPACE, KEY, context))
         assertSame(
@@ -69,8 +69,8 @@ describe('a context', () => {
     assertSame(decodeContext(KEYSPACE, KEY, bytes), plain)
   })
 
-  it('is rejected for another key and for another keyspace', () => {
-    holds(
+  it('is rejected for another key and for another keyspace', async () => {
+    await holds(
       fc.property(arbitraryContext, arbitraryKey, arbitraryKey, (context, key, other) => {
         fc.pre(key !== other)
         const bytes = encodeContext(KEYSPACE, key, context)
@@ -101,8 +101,8 @@ describe('a context', () => {
     }
   })
 
-  it('is rejected without an exception for arbitrary bytes', () => {
-    holds(
+  it('is rejected without an exception for arbitrary bytes', async () => {
+    await holds(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         assert.equal(decodeContext(KEYSPACE, KEY, bytes), undefined)
       }),
@@ -110,8 +110,8 @@ describe('a context', () => {
     )
   })
 
-  it('is rejected if it is malformed but has a valid checksum', () => {
-    holds(
+  it('is rejected if it is malformed but has a valid checksum', async () => {
+    await holds(
       fc.property(fc.uint8Array({ maxLength: 60 }), (content) => {
         const covered = Buffer.concat([
           Buffer.from([0, 0, 0, 1]),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { timestamp } from '../../src/base/ids.ts'
 import { describeClock, describeTime, describeValue } from '../../src/versions/describe.ts'
 import { describeConflict } from '../../src/versions/describe-conflict.ts'
@@ -25,9 +25,9 @@ import {
 const NOON = 1_783_425_600_000_000
 
 describe('describeTime', () => {
-  it('matches the calendar to the microsecond', () => {
+  it('matches the calendar to the microsecond', async () => {
     const lastDay = Date.UTC(2200, 0, 1) * 1000
-    holds(
+    await holds(
       fc.property(fc.integer({ min: 0, max: lastDay }), (micros) => {
         const expected = new Date(Math.floor(micros / 1000)).toISOString().slice(0, -1)
         const digits = String(micros % 1000).padStart(3, '0')
@@ -68,8 +68,8 @@ describe('describeValue', () => {
     assert.equal(describeValue(list(1, 2, 3, 4), 6, false), '[1, 2, …]')
   })
 
-  it('returns one terminal-safe line of bounded length for any value', () => {
-    holds(
+  it('returns one terminal-safe line of bounded length for any value', async () => {
+    await holds(
       fc.property(arbitraryValue, fc.integer({ min: 1, max: 100 }), (value, maxBytes) => {
         const shown = describeValue(value, maxBytes)
         assert.doesNotMatch(shown, /[\p{Cc}\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/u)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../src/base/bytes.ts'
 import { popList } from '../../src/versions/list-access.ts'
 import { editValue } from '../../src/versions/operations.ts'
@@ -78,8 +78,8 @@ describe('a list that is held as chunks', () => {
     assert.equal(heldChunks(list)?.count, 20)
   })
 
-  it('behaves like an array of its elements, and is not changed by an edit', () => {
-    fc.assert(
+  it('behaves like an array of its elements, and is not changed by an edit', async () => {
+    await fc.assert(
       fc.property(aHistory, ([initial, edits]) => {
         const first = chunked(initial)
         let [list, model] = [first, initial]
@@ -98,8 +98,8 @@ describe('a list that is held as chunks', () => {
     )
   })
 
-  it('is merged, compared, popped, truncated and edited by chunks like an array', () => {
-    fc.assert(
+  it('is merged, compared, popped, truncated and edited by chunks like an array', async () => {
+    await fc.assert(
       fc.property(aHistory, anEdit, anEdit, ([base], their, my) => {
         const [theirs, mine] = [expected(base, their), expected(base, my)]
         const resultsOf = (form: typeof plain) => [
@@ -120,7 +120,7 @@ describe('a list that is held as chunks', () => {
     )
   })
 
-  it('loses exactly the removed elements, however many removals have searched its chunks', () => {
+  it('loses exactly the removed elements, however many removals have searched its chunks', async () => {
     const element = (n: number): Scalar =>
       n % 3 === 0 ? { type: 'int', value: BigInt(n) } : { type: 'string', value: `user-${n}` }
     const all = Array.from({ length: 3000 }, (_, i) => (i * i + i) % 4001)
@@ -130,7 +130,7 @@ describe('a list that is held as chunks', () => {
       fc.array(fc.nat(4000), { maxLength: 3 }),
       fc.array(fc.nat(4000), { minLength: 60, maxLength: 70 }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(removal, { maxLength: 8 }), (removals) => {
         const edits = removals.map((gone): Edit => ({ op: 'remove', elements: gone.map(element) }))
         const gone = new Set(removals.flat())
@@ -140,7 +140,7 @@ describe('a list that is held as chunks', () => {
     )
   })
 
-  it('counts the bytes that it does not share with an edit of itself', () => {
+  it('counts the bytes that it does not share with an edit of itself', async () => {
     const list = encodeChunks(
       Array.from({ length: 40 }, () => ({ type: 'string', value: 'x'.repeat(1500) })),
     )
@@ -151,7 +151,7 @@ describe('a list that is held as chunks', () => {
       assert.equal(list.bytesNotIn(edit), own.map(({ text }) => text).join('').length)
       assert.equal(edit.bytes, edit.text(0, Infinity).length)
     })
-    fc.assert(property, { seed: 1, numRuns: 300 })
+    await fc.assert(property, { seed: 1, numRuns: 300 })
   })
 
   it('is rejected if it is truncated or has an unknown element', () => {
@@ -163,8 +163,8 @@ describe('a list that is held as chunks', () => {
 })
 
 describe('the delta between two lists', () => {
-  it('produces the older one, and does not depend on how the lists are cut into chunks', () => {
-    fc.assert(
+  it('produces the older one, and does not depend on how the lists are cut into chunks', async () => {
+    await fc.assert(
       fc.property(aHistory, ([initial, edits]) => {
         const older = edited(chunked(initial), { op: 'slice', front: 3, back: 0 })
         const newer = edits.reduce(edited, older)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { NEWEST_RULES, rulesOf } from '../../src/migrations/shard-entries.ts'
 import { mergeLists } from '../../src/versions/merge-list.ts'
 import type { MergeResult } from '../../src/versions/merge-result.ts'
@@ -110,9 +110,9 @@ function reference(higher: Script, lower: Script): string | undefined {
 }
 
 describe('the merge of lists', () => {
-  it('matches the merge rules applied to the known changes', () => {
+  it('matches the merge rules applied to the known changes', async () => {
     let [merged, rejected] = [0, 0]
-    holds(
+    await holds(
       // The two alphabets share a letter, so both sides sometimes make the same change.
       fc.property(scriptOf('xys'), scriptOf('uvs'), (higher, lower) => {
         const result = merge(BASE, apply(lower), apply(higher))
@@ -126,7 +126,7 @@ describe('the merge of lists', () => {
     assert.ok(merged > 500 && rejected > 500, `${merged} merged, ${rejected} rejected`)
   })
 
-  it('matches those rules in long lists, whose elements stay encoded', () => {
+  it('matches those rules in long lists, whose elements stay encoded', async () => {
     const padding = (name: string): Scalar[] =>
       elements(Array.from({ length: 150 }, (_, i) => `${name}${i}`.padEnd(50, 'é')))
     const [front, back] = [padding('f'), padding('b')]
@@ -138,7 +138,7 @@ describe('the merge of lists', () => {
       evaluation: NEWEST_RULES,
       valueByteLimit: Infinity,
     }
-    holds(
+    await holds(
       fc.property(scriptOf('xys'), scriptOf('uvs'), (higher, lower) => {
         const result = LIST.merge(long(BASE), long(apply(lower)), long(apply(higher)), rules)
         const expected = reference(higher, lower)
@@ -149,9 +149,9 @@ describe('the merge of lists', () => {
     )
   })
 
-  it('does not depend on which side is called mine', () => {
+  it('does not depend on which side is called mine', async () => {
     const side = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 8 })
-    holds(
+    await holds(
       fc.property(side, side, side, fc.boolean(), (base, one, other, oneIsHigher) => {
         const there = merge(base, one, other, !oneIsHigher)
         const back = merge(base, other, one, oneIsHigher)
@@ -161,9 +161,9 @@ describe('the merge of lists', () => {
     )
   })
 
-  it('takes the other side if one side changed nothing', () => {
+  it('takes the other side if one side changed nothing', async () => {
     const side = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 10 })
-    holds(
+    await holds(
       fc.property(side, side, (base, changed) => {
         assert.equal(letters(merge(base, changed, base)), changed.join(''))
         assert.equal(letters(merge(base, base, changed)), changed.join(''))
@@ -172,9 +172,9 @@ describe('the merge of lists', () => {
     )
   })
 
-  it('keeps exactly the elements that both sides kept, however they were reordered', () => {
+  it('keeps exactly the elements that both sides kept, however they were reordered', async () => {
     const side = fc.shuffledSubarray(Array.from(BASE), { minLength: 4 })
-    holds(
+    await holds(
       fc.property(side, side, (theirs, mine) => {
         const result = letters(merge(BASE, theirs, mine))
         if (result === undefined) return

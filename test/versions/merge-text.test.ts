@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { diff3MergeRegions } from 'node-diff3'
 import type { MergeResult } from '../../src/versions/merge-result.ts'
 import { NEWEST_RULES, rulesOf } from '../../src/migrations/shard-entries.ts'
@@ -45,9 +45,9 @@ describe('the merge of texts', () => {
     assert.deepEqual(result, { kind: 'merged', value: { type: 'string', value: 'A\r\nb\r\nc\n' } })
   })
 
-  it('takes the other side if one side changed nothing', () => {
+  it('takes the other side if one side changed nothing', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'b', '\n'), maxLength: 20 })
-    holds(
+    await holds(
       fc.property(text, text, (base, changed) => {
         const expected = { kind: 'merged', value: { type: 'string', value: changed } }
         assert.deepEqual(mergeTexts(base, changed, base), expected)
@@ -57,7 +57,7 @@ describe('the merge of texts', () => {
     )
   })
 
-  it('agrees with diff3 on the whole text', () => {
+  it('agrees with diff3 on the whole text', async () => {
     // Lines of the base are unique, so there is one way to align the sides with it.
     const base = Array.from('ABCDEFGH')
     // Per line: leave it, change it, or (every second one) insert something before it.
@@ -70,7 +70,7 @@ describe('the merge of texts', () => {
     const edited = (line: string, edit: string, at: number): string =>
       edit !== '' && at % 2 === 1 ? edit : edit + line
     let [merged, rejected] = [0, 0]
-    holds(
+    await holds(
       fc.property(side('xys'), side('uvs'), (theirs, mine) => {
         const regions = diff3MergeRegions(Array.from(theirs), base, Array.from(mine))
         const expected = regions.map((region) => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { crc32 } from 'node:zlib'
 import { xxh32 } from '@node-rs/xxhash'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { typedValue } from '../../src/client/wire/values.ts'
 import { applySplice, digestOf, offlineBaseOf, spliceOf } from '../../src/versions/offline-base.ts'
 import { isWellFormedValue, valuesEqual } from '../../src/versions/value-codec.ts'
@@ -27,8 +27,8 @@ const aValue = fc
 const aResult = fc.option(aValue, { nil: undefined })
 
 describe('the base of an offline write', () => {
-  it('is rebuilt from its splice, and is a valid value even if it is cut short', () => {
-    fc.assert(
+  it('is rebuilt from its splice, and is a valid value even if it is cut short', async () => {
+    await fc.assert(
       fc.property(aValue, aResult, fc.boolean(), (base, value, isContinued) => {
         assert.ok(valuesEqual(applySplice(spliceOf(base, value), value), base))
         const { baseSplice, baseDigest } = offlineBaseOf(base, value, isContinued)

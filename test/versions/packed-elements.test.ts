@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { hashOf, numberElements, packTexts } from '../../src/versions/packed-elements.ts'
 import { holds } from './support.ts'
 
@@ -12,10 +12,10 @@ function assertNumbered(texts: readonly string[]): void {
 }
 
 describe('the numbers of packed elements', () => {
-  it('are equal exactly for equal elements, and count up as they first appear', () => {
+  it('are equal exactly for equal elements, and count up as they first appear', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', '\xff'), maxLength: 10 })
     const texts = fc.array(text, { maxLength: 40, size: 'max' })
-    holds(
+    await holds(
       fc.property(texts, texts, fc.nat(40), (base, added, at) => {
         assertNumbered([...base, ...base.toSpliced(at, 1, ...added), ...base.toReversed()])
       }),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SeededRandom } from '../../src/base/random.ts'
 import { greatestCounter } from '../../src/versions/vector-clock.ts'
 import type { Context, Policy } from '../../src/versions/version.ts'
@@ -113,9 +113,9 @@ describe('pruned clocks', () => {
     assert.ok(runTwoHistories(1_330_486_320, 200)['APPLIED → MERGED']! > 0)
   })
 
-  it('may cause a false conflict, but never hide a real one', () => {
+  it('may cause a false conflict, but never hide a real one', async () => {
     const total: Record<string, number> = {}
-    holds(
+    await holds(
       fc.property(fc.integer({ min: 1, max: 2 ** 31 }), (seed) => {
         const seen = runTwoHistories(seed, 200)
         for (const [key, count] of Object.entries(seen)) total[key] = (total[key] ?? 0) + count

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { diffSequences, Interner, type Hunk } from '../../src/versions/sequence-diff.ts'
 import { holds } from './support.ts'
 
@@ -31,8 +31,8 @@ function apply(base: readonly number[], side: readonly number[], hunks: readonly
 }
 
 describe('the difference of two sequences', () => {
-  it('turns one into the other', () => {
-    holds(
+  it('turns one into the other', async () => {
+    await holds(
       fc.property(sequence, sequence, (base, side) => {
         const hunks = diffSequences(base, side, { steps: 10_000 })!
         assert.deepEqual(apply(base, side, hunks), side)
@@ -41,8 +41,8 @@ describe('the difference of two sequences', () => {
     )
   })
 
-  it('has as few edits as possible, in hunks that do not touch', () => {
-    holds(
+  it('has as few edits as possible, in hunks that do not touch', async () => {
+    await holds(
       fc.property(sequence, sequence, (base, side) => {
         const hunks = diffSequences(base, side, { steps: 10_000 })!
         const edits = hunks.reduce(
@@ -57,8 +57,8 @@ describe('the difference of two sequences', () => {
     )
   })
 
-  it('gives up exactly when the budget does not suffice', () => {
-    holds(
+  it('gives up exactly when the budget does not suffice', async () => {
+    await holds(
       fc.property(sequence, sequence, (base, side) => {
         const plenty = { steps: 10_000 }
         const hunks = diffSequences(base, side, plenty)

@@ -1,6 +1,6 @@
 /** Shared support for the version tests: generators, and a model of one key on a shard. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ByteReader, ByteWriter } from '../../src/base/bytes.ts'
 import { keyOfText, keyspaceId, timestamp, type Timestamp } from '../../src/base/ids.ts'
 import { decodeContext, encodeContext } from '../../src/versions/context.ts'

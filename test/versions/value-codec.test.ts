@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../src/base/bytes.ts'
 import { INT_MAX, INT_MIN, type Scalar, type Value } from '../../src/versions/value.ts'
 import {
@@ -26,12 +26,14 @@ function decode(bytes: Uint8Array): Value {
 }
 
 describe('the encoding of a value', () => {
-  it('round-trips', () => {
-    holds(fc.property(arbitraryValue, (value) => assert.deepEqual(decode(encode(value)), value)))
+  it('round-trips', async () => {
+    await holds(
+      fc.property(arbitraryValue, (value) => assert.deepEqual(decode(encode(value)), value)),
+    )
   })
 
-  it('has the size that valueBytes reports', () => {
-    holds(
+  it('has the size that valueBytes reports', async () => {
+    await holds(
       fc.property(arbitraryValue, (value) => {
         assert.equal(valueBytes(value), encode(value).length)
       }),
@@ -42,14 +44,14 @@ describe('the encoding of a value', () => {
     }
   })
 
-  it('is the same only for equal values', () => {
-    holds(
+  it('is the same only for equal values', async () => {
+    await holds(
       fc.property(arbitraryValue, arbitraryValue, (a, b) => {
         assert.equal(encode(a).equals(encode(b)), valuesEqual(a, b))
       }),
       2000,
     )
-    holds(fc.property(arbitraryValue, (a) => assert.ok(valuesEqual(a, decode(encode(a))))))
+    await holds(fc.property(arbitraryValue, (a) => assert.ok(valuesEqual(a, decode(encode(a))))))
   })
 
   it('matches its golden bytes', () => {
@@ -69,8 +71,8 @@ describe('the encoding of a value', () => {
     }
   })
 
-  it('is rejected when truncated anywhere', () => {
-    holds(
+  it('is rejected when truncated anywhere', async () => {
+    await holds(
       fc.property(arbitraryValue, fc.nat(), (value, cut) => {
         const bytes = encode(value)
         assert.throws(() => decode(bytes.subarray(0, cut % bytes.length)), MalformedBytes)
@@ -78,8 +80,8 @@ describe('the encoding of a value', () => {
     )
   })
 
-  it('throws only MalformedBytes for arbitrary bytes', () => {
-    holds(
+  it('throws only MalformedBytes for arbitrary bytes', async () => {
+    await holds(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         try {
           decode(bytes)
@@ -108,8 +110,8 @@ describe('the encoding of a value', () => {
 })
 
 describe('a well-formed value', () => {
-  it('contains only text that UTF-8 can encode', () => {
-    holds(
+  it('contains only text that UTF-8 can encode', async () => {
+    await holds(
       fc.property(fc.array(fc.integer({ min: 0, max: 0xffff })), (units) => {
         const value = String.fromCharCode(...units)
         const survives = Buffer.from(value, 'utf8').toString('utf8') === value

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { runs } from '../properties.ts'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../src/base/bytes.ts'
 import { timestamp } from '../../src/base/ids.ts'
@@ -69,12 +69,12 @@ function encode(version: Version, incarnation = INCARNATION): Buffer {
 }
 
 describe('the encoding of a version', () => {
-  it('round-trips', () => {
-    holds(
+  it('round-trips', async () => {
+    await holds(
       fc.property(arbitraryVersion, (version) => void throughBytes(version)),
       1000,
     )
-    holds(fc.property(arbitraryTimestamp, (at) => void throughBytes(plain(at))))
+    await holds(fc.property(arbitraryTimestamp, (at) => void throughBytes(plain(at))))
     const prunedDot = { actor: 'phöne', counter: 5 }
     const dots = [prunedDot, { actor: STORE, counter: 2 ** 50 }].map((dot) => ({
       ...dot,
@@ -85,7 +85,7 @@ describe('the encoding of a version', () => {
       ...[{ editedSince: 1 }, { recreatedAt: 2 ** 51 }],
       ...[{ pruned: { ...pruned, dots: [] } }, { pruned, prunedDot }],
     ])
-    holds(
+    await holds(
       fc.property(arbitraryVersion, someFields, (version, fields) => {
         const { recreatedAt, ...rest } = Object.assign({ ...version }, ...fields) as Version
         const name = version.value === undefined ? 'emptySince' : 'recreatedAt'
@@ -134,8 +134,8 @@ describe('the encoding of a version', () => {
     assert.equal(dot, clock)
   })
 
-  it('is rejected when truncated anywhere', () => {
-    holds(
+  it('is rejected when truncated anywhere', async () => {
+    await holds(
       fc.property(arbitraryVersion, fc.nat(), (version, cut) => {
         const bytes = encode(version)
         const reader = new ByteReader(bytes, 0, cut % bytes.length)
@@ -144,8 +144,8 @@ describe('the encoding of a version', () => {
     )
   })
 
-  it('throws only MalformedBytes for arbitrary bytes', () => {
-    holds(
+  it('throws only MalformedBytes for arbitrary bytes', async () => {
+    await holds(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
           readVersion(new ByteReader(bytes), INCARNATION)
@@ -159,8 +159,8 @@ describe('the encoding of a version', () => {
 })
 
 describe('the encoding of a clock', () => {
-  it('round-trips', () => {
-    holds(
+  it('round-trips', async () => {
+    await holds(
       fc.property(arbitraryClock, (clock) => {
         const writer = new ByteWriter()
         writeClock(writer, clock, INCARNATION)
@@ -203,9 +203,9 @@ describe('the encoding of a clock', () => {
 })
 
 describe('a packed version', () => {
-  it('is the same version, with the same bytes and timestamp, whatever its size', () => {
+  it('is the same version, with the same bytes and timestamp, whatever its size', async () => {
     const sizes = fc.option(fc.integer({ min: 2030, max: 2060 }))
-    holds(
+    await holds(
       fc.property(arbitraryVersion, sizes, (any, size) => {
         const version = size === null ? any : { ...any, value: text('v'.repeat(size)) }
         const packed = packVersion(version, INCARNATION)
@@ -223,13 +223,13 @@ describe('a packed version', () => {
     assert.equal(unpackVersion(packed, 'x').value, unpackVersion(packed, 'x').value)
   })
 
-  it('gives the creation time of a simple version, of any size and after any author', () => {
+  it('gives the creation time of a simple version, of any size and after any author', async () => {
     const aTime = fc.oneof(
       fc.integer({ min: 1, max: 2 ** 53 - 1 }),
       fc.integer({ min: 2 ** 49, max: 2 ** 51 }),
     )
     const anAuthor = fc.constantFrom('', 'ada', 'é'.repeat(63), 'é'.repeat(64))
-    fc.assert(
+    await fc.assert(
       fc.property(aTime, anAuthor, arbitraryValue, (recreatedAt, author, value) => {
         const packed = packVersion({ ...plain(7), author, value, recreatedAt }, INCARNATION)
         fc.pre(typeof packed === 'string')

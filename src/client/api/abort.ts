@@ -2,7 +2,6 @@
  * Shares one listener per AbortSignal among all calls that use the signal. Node.js warns of a leak
  * beyond ten listeners, and adding a listener takes time proportional to their number.
  */
-import { types } from 'node:util'
 import { tagOf } from '../wire/documents.ts'
 
 interface Subscription {
@@ -31,7 +30,7 @@ export function reasonOf(signal: AbortSignal): Error {
   const reason: unknown = signal.reason
   // In a test runner's sandbox, Node.js creates the default reasons with another `Error`.
   const isError =
-    reason instanceof Error || types.isNativeError(reason) || tagOf(reason) === 'DOMException'
+    reason instanceof Error || Error.isError(reason) || tagOf(reason) === 'DOMException'
   return isError ? (reason as Error) : new Error(String(reason))
 }
 

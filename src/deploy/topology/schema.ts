@@ -85,7 +85,7 @@ const labels = z
   )
   .refine((given) => given['host'] === undefined, {
     path: ['host'],
-    message: 'is set automatically to the address of the host; remove it here',
+    error: 'is set automatically to the address of the host; remove it here',
   })
 
 const nodeSchema = z.strictObject(

@@ -57,7 +57,7 @@ export class Redialer<Call extends StreamCall> {
     call.on('metadata', () => this.accepted(call))
     call.on('data', (frame: Buffer) => this.received(call, frame))
     call.on('end', () => this.lost(call, 'the peer ended the stream'))
-    call.on('error', (error) => this.lost(call, error.message))
+    call.on('error', (error: Error) => this.lost(call, error.message))
     call.on('status', (result) => this.lost(call, result.details))
   }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   clockOf,
   compareClocks,
@@ -39,17 +39,17 @@ function textbookOrder(a: Vector, b: Vector): ClockOrder {
 }
 
 describe('compareClocks', () => {
-  it('agrees with the textbook order on complete clocks', () => {
+  it('agrees with the textbook order on complete clocks', async () => {
     const seen = new Set<ClockOrder>()
     const agrees = fc.property(triples, ([a, b]) => {
       seen.add(textbookOrder(a!, b!))
       assert.equal(compareClocks(clock(a!), clock(b!)), textbookOrder(a!, b!))
     })
-    fc.assert(agrees, runs(300))
+    await fc.assert(agrees, runs(300))
     assert.equal(seen.size, 4)
   })
 
-  it('is reflexive, antisymmetric and transitive, also on pruned clocks', () => {
+  it('is reflexive, antisymmetric and transitive, also on pruned clocks', async () => {
     let chains = 0
     const holds = fc.property(triples, prunings, (vectors, dropped) => {
       const clocks = vectors.map((vector, at) => clock(vector, dropped[at]))
@@ -67,18 +67,18 @@ describe('compareClocks', () => {
         }
       }
     })
-    fc.assert(holds, runs(500))
+    await fc.assert(holds, runs(500))
     assert.ok(chains > 0)
   })
 
-  it('gives two different pruned clocks their true order, or unknown', () => {
+  it('gives two different pruned clocks their true order, or unknown', async () => {
     const seen = new Set<ClockOrder>()
     const isSound = fc.property(triples, prunings, ([a, b], [first, second]) => {
       const order = compareClocks(clock(a!, first), clock(b!, second))
       seen.add(order)
       if (order !== 'unknown' && order !== 'equal') assert.equal(order, textbookOrder(a!, b!))
     })
-    fc.assert(isSound, runs(1000))
+    await fc.assert(isSound, runs(1000))
     assert.equal(seen.size, 5)
   })
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keyOfText } from '../../../src/base/ids.ts'
 import { json, stringifyExactly } from '../../../src/client/wire/documents.ts'
 import { decodeError } from '../../../src/client/wire/errors.ts'
@@ -16,8 +16,8 @@ const stored = (value: object) =>
   decodeValue({ json: fromUtf8(parseJson(encodeValue(value, KEY).json!).value) }) as unknown
 
 describe('client: documents', () => {
-  it('survive a round trip, with a wrapper unless the root is an object', () => {
-    holds(
+  it('survive a round trip, with a wrapper unless the root is an object', async () => {
+    await holds(
       fc.property(someData, (data) => {
         assert.deepEqual(stored({ data }), { data })
         assert.deepEqual(stored(json([data])), json([data]))

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeValue, encodeValue, type Value } from '../../../src/client/wire/values.ts'
 import { toKey } from '../../../src/client/wire/keys.ts'
 import { endOfPrefix, keyOfBytes, keyOfText } from '../../../src/base/ids.ts'
@@ -15,8 +15,8 @@ const KEY = keyOfText('k')
 const value: fc.Arbitrary<Value> = fc.oneof(scalar, fc.array(scalar))
 
 describe('client: values', () => {
-  it('survive a round trip', () => {
-    fc.assert(
+  it('survive a round trip', async () => {
+    await fc.assert(
       fc.property(value, (given) => {
         assert.deepEqual(decodeValue(encodeValue(given, KEY)), given)
       }),
@@ -53,11 +53,11 @@ describe('client: keys', () => {
     assert.throws(() => toKey(undefined as never), /string or a Uint8Array/)
   })
 
-  it('with a prefix are exactly those between the prefix and its end bound', () => {
+  it('with a prefix are exactly those between the prefix and its end bound', async () => {
     const bytes = fc
       .uint8Array({ maxLength: 4 })
       .map((array) => array.map((b) => (b > 128 ? 255 : b)))
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, bytes, (prefixBytes, keyBytes) => {
         const prefix = keyOfBytes(prefixBytes)
         const key = keyOfBytes(keyBytes)

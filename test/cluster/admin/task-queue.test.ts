@@ -1,13 +1,13 @@
 /** The order of simulated tasks. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Task, TaskQueue } from '../rig/task-queue.ts'
 
 const nothing = (): void => undefined
 
 describe('the queue of simulated tasks', () => {
-  it('orders tasks by due time, and then by creation', () => {
-    fc.assert(
+  it('orders tasks by due time, and then by creation', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.option(fc.nat(20))), (steps) => {
         const queue = new TaskQueue()
         const model: Task[] = []

@@ -1,6 +1,6 @@
 /** Laws of conflicts. Each compares two runs that must agree, on one shard and on twelve. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { runs } from '../../properties.ts'
@@ -100,7 +100,7 @@ for (const shards of [1, 12]) {
     for (const [title, law] of Object.entries(LAWS)) {
       it(`obeys the law that ${title}`, async () => {
         const seen = new Set()
-        const property = fc.asyncProperty(SEEDS, async (seed) => {
+        const property = fc.property(SEEDS, async (seed) => {
           const writers = clients.slice(0, WRITERS + 1)
           for (const each of await checkTwins(cluster, writers, law, seed)) seen.add(each)
         })
@@ -154,7 +154,7 @@ for (const shards of [1, 12]) {
     }
 
     it('edits that merge one after another also merge when they arrive together', async () => {
-      const property = fc.asyncProperty(SEEDS, async (seed) => {
+      const property = fc.property(SEEDS, async (seed) => {
         const inTurn = await cluster.waitFor(synchronize(seed, false))
         assert.deepEqual(await cluster.waitFor(synchronize(seed, true)), inTurn)
       })

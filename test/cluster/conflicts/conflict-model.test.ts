@@ -1,6 +1,6 @@
 /** Seeded histories of one key, through the SDK and a node, compared with reference-store.ts. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
@@ -315,7 +315,7 @@ describe('the outcomes of writes with more actors than a clock holds', () => {
 
   it('equal those of a store with unbounded clocks and the whole history', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.noShrink(fc.integer({ min: 1, max: 2 ** 31 })), async (seed) => {
+      fc.property(fc.noShrink(fc.integer({ min: 1, max: 2 ** 31 })), async (seed) => {
         const history = new History(seed)
         for (let step = 0; step < 150; step++) {
           await cluster.time.pass(STEP_MS - (cluster.time.nowMs % STEP_MS))

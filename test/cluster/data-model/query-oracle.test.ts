@@ -1,6 +1,6 @@
 /** Queries and counts of a changing cluster against SQLite, over the whole domain of values. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type {
   Collection,
   JsonData,
@@ -48,19 +48,20 @@ const SPELLINGS = [
 type Values = Record<OracleType | 'any' | 'group', fc.Arbitrary<JsonData>>
 
 /** Documents and filters draw from the same samples, so that bounds meet stored values. */
-function sampleValues(oracle: SqliteOracle): Values {
+async function sampleValues(oracle: SqliteOracle): Promise<Values> {
   const instants = fc.oneof(
     fc.integer({ min: -719_000 * DAY_MS, max: 2_932_000 * DAY_MS }),
     fc.integer({ min: -2, max: 2 }).map((days) => days * DAY_MS),
     fc.nat(DAY_MS).map((ms) => Date.UTC(2026, 11, 31, 12) + ms),
   )
-  const time = fc
-    .sample(fc.tuple(instants, fc.constantFrom(...SPELLINGS)), 60)
-    .map(([ms, [format, minutes, unit]]) => oracle.time(ms - (ms % unit), format, minutes))
-  const number = fc.sample(fc.oneof(anyDouble, anyDouble, anyInt64), 80)
+  const spelled = await fc.sample(fc.tuple(instants, fc.constantFrom(...SPELLINGS)), 60)
+  const time = spelled.map(([ms, [format, minutes, unit]]) =>
+    oracle.time(ms - (ms % unit), format, minutes),
+  )
+  const number = await fc.sample(fc.oneof(anyDouble, anyDouble, anyInt64), 80)
   number.push(...number.filter((each) => typeof each === 'bigint').map(Number))
-  const string = fc.sample(fc.oneof(anyText, aLongText), 80)
-  const any = [...fc.sample(anyFieldValue, 120), ...time.slice(0, 5), '2026-02-30']
+  const string = await fc.sample(fc.oneof(anyText, aLongText), 80)
+  const any = [...(await fc.sample(anyFieldValue, 120)), ...time.slice(0, 5), '2026-02-30']
   const samples = {
     time,
     number,
@@ -134,16 +135,16 @@ interface Reading {
   readonly pageCount: number
 }
 
+const TEXTS = await fc.sample(anyText, DOCUMENTS)
+
 describe('queries and counts equal those of SQLite', () => {
   let data: OrderedData
   let oracle: SqliteOracle
   let values: Values
   let docs: Collection
-  const keys = fc
-    .sample(anyText, DOCUMENTS)
-    .map(
-      (text, at) => `doc:{${PARTITIONS[at % PARTITIONS.length]!}}${text.replaceAll('{', '(')}${at}`,
-    )
+  const keys = TEXTS.map(
+    (text, at) => `doc:{${PARTITIONS[at % PARTITIONS.length]!}}${text.replaceAll('{', '(')}${at}`,
+  )
 
   /** Undefined deletes the document. */
   async function write(key: string, document: JsonObject | undefined, tx?: Transaction) {
@@ -187,8 +188,8 @@ describe('queries and counts equal those of SQLite', () => {
   before(async () => {
     data = await OrderedData.started({ nodes: 4, settings: { initialShards: 4 } })
     oracle = await SqliteOracle.open()
-    values = sampleValues(oracle)
-    for (const [at, document] of fc.sample(documentsOf(values), DOCUMENTS).entries()) {
+    values = await sampleValues(oracle)
+    for (const [at, document] of (await fc.sample(documentsOf(values), DOCUMENTS)).entries()) {
       await data.run(write(keys[at]!, document))
       if (at !== DOCUMENTS / 2) continue
       await data.cluster.time.pass(5_000)
@@ -216,7 +217,7 @@ describe('queries and counts equal those of SQLite', () => {
         pageCount: fc.constantFrom(1, 2, 7),
       })
       let selected = 0
-      const property = fc.asyncProperty(cases, async ({ changes, way, ...reading }) => {
+      const property = fc.property(cases, async ({ changes, way, ...reading }) => {
         const writeAll = (tx?: Transaction) =>
           Promise.all([...new Map(changes)].map((each) => write(...each, tx)))
         const ways = {

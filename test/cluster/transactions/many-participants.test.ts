@@ -32,7 +32,7 @@ describe('a transaction on many shards', () => {
   async function distinctValues(): Promise<string[]> {
     const kv = await new RigSdk(cluster).connect('reader')
     const entries = await cluster.waitFor(Promise.all(keys.map((key) => kv.get(key))))
-    return [...new Set(entries.map((entry) => String(entry?.value as bigint | undefined)))]
+    return [...new Set(entries.map((entry) => String(entry?.value)))]
   }
 
   it('commits by default, and does not fill the outcome tables with its lists', async () => {

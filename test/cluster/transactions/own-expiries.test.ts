@@ -1,6 +1,6 @@
 /** In a transaction, a put whose expiry has passed is a delete. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Client } from '../../../src/client/api/client.ts'
 import {
   RingKvError,
@@ -118,7 +118,7 @@ for (const [where, options] of [
     afterEach(() => data.cluster.assertHealthy())
 
     it('cannot be told from a delete if the expiry has passed', async () => {
-      const property = fc.asyncProperty(aCase, async (drawn) => {
+      const property = fc.property(aCase, async (drawn) => {
         const deleted = await data.run(outcomeOf(drawn, 'delete'))
         assert.deepEqual(await data.run(outcomeOf(drawn, 'put')), deleted)
       })

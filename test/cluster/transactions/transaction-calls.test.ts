@@ -180,7 +180,7 @@ describe('the commit of a transaction', () => {
   describe("beside the program's own rejections", () => {
     const declined = new Error('the card of another customer was declined')
     const logged: unknown[] = []
-    let listeners: NodeJS.UnhandledRejectionListener[]
+    let listeners: ((reason: unknown, promise: Promise<unknown>) => void)[]
 
     /** Starts other work that fails as soon as the returned function releases it. */
     function otherRequest(): () => void {

@@ -2,7 +2,7 @@
  * Requests for every method of Kv and Admin, with text that is hard to shorten, encode or print.
  */
 import { fileURLToPath } from 'node:url'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
 
 const root = new protobuf.Root()

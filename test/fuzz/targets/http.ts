@@ -1,5 +1,5 @@
 /** Texts in the requests of the HTTP API. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeBase64 } from '../../../src/versions/json/notation.ts'
 import { samplesOf, type Target } from '../target.ts'
 

@@ -1,6 +1,6 @@
 /** Fuzz targets for a shard's formats: commands, replies, engine rows and snapshot chunks. */
 import { crc32 } from '@node-rs/crc32'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keyOfText, segment } from '../../../src/base/ids.ts'
 import { decodeConfChange, encodeConfChange } from '../../../src/raft/conf-change.ts'
 import type { ConfChange } from '../../../src/raft/conf-change.ts'

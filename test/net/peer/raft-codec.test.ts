@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId, replicaId, shardId } from '../../../src/base/ids.ts'
 import {
   decodeForwardResponse,
@@ -88,8 +88,8 @@ function sent(original: RaftEnvelope): RaftEnvelope {
 }
 
 describe('raft messages on the wire', () => {
-  it('survive a round trip', () => {
-    fc.assert(fc.property(envelope, (original) => assert.deepEqual(sent(original), original)))
+  it('survive a round trip', async () => {
+    await fc.assert(fc.property(envelope, (original) => assert.deepEqual(sent(original), original)))
   })
 
   it('do not copy entry data when decoded', () => {
@@ -164,7 +164,7 @@ describe('peer heartbeats on the wire', () => {
 })
 
 describe('forwarded requests on the wire', () => {
-  it('survive a round trip', () => {
+  it('survive a round trip', async () => {
     const body = fc.uint8Array({ minLength: 1 }).map((raw) => Buffer.from(raw))
     const request = record({
       shard: fc.nat().map(shardId),
@@ -178,7 +178,7 @@ describe('forwarded requests on the wire', () => {
       trace: fc.boolean(),
       age: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(request, (original) => {
         const frame = encodeMessage(wire.ForwardRequest, encodeForwardRequest(5, original))
         const decoded = wire.ForwardRequest.decode(frame)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ERROR_TABLE, RingKvError, type ErrorCode } from '../../../src/base/errors.ts'
 import { DEFAULT_KEYSPACE, keyOfText, timestamp } from '../../../src/base/ids.ts'
 import {
@@ -171,9 +171,9 @@ describe('errors on the wire', () => {
     }
   })
 
-  it('never split a character', () => {
+  it('never split a character', async () => {
     const unit = fc.constantFrom('a', 'é', '€', '😀')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit, minLength: 4100, maxLength: 4200 }), (text) => {
         const cut = conflictOn({ type: 'string', value: text }).mine?.preview?.string ?? ''
         assert.ok(text.startsWith(cut))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
 import { encodeMessage, wire, wireReader } from '../../../src/net/wire/protobuf.ts'
 import { INT_MAX, INT_MIN } from '../../../src/versions/value.ts'
@@ -21,8 +21,8 @@ describe('protobuf integers', () => {
     }
   })
 
-  it('carries any sint64 exactly', () => {
-    fc.assert(fc.property(fc.bigInt(INT_MIN, INT_MAX), (int) => roundTripInt(int) === int))
+  it('carries any sint64 exactly', async () => {
+    await fc.assert(fc.property(fc.bigInt(INT_MIN, INT_MAX), (int) => roundTripInt(int) === int))
   })
 
   it('writes sint64 as protobuf does: zigzag varints', () => {
@@ -52,8 +52,8 @@ describe('protobuf integers', () => {
     for (const bytes of [tooLong, endless, cut]) assert.throws(() => wire.Value.decode(bytes))
   })
 
-  it('carries safe integers as uint64', () => {
-    fc.assert(
+  it('carries safe integers as uint64', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), (at) => {
         return wire.GetRequest.decode(encodeMessage(wire.GetRequest, { at })).at === at
       }),
@@ -79,8 +79,8 @@ describe('protobuf integers', () => {
     assert.deepEqual(Object.keys(protobuf.roots), [])
   })
 
-  it('carries packed uint64 lists', () => {
-    fc.assert(
+  it('carries packed uint64 lists', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.maxSafeNat()), (ownDots) => {
         const decoded = wire.PutRequest.decode(encodeMessage(wire.PutRequest, { ownDots }))
         assert.deepEqual([...decoded.ownDots], ownDots)
@@ -148,8 +148,8 @@ describe('generated messages', () => {
     assert.equal(wire.Request.decode(good).get?.at, 2)
   })
 
-  it('never crash on garbage: they decode or throw', () => {
-    fc.assert(
+  it('never crash on garbage: they decode or throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         for (const type of [
           wire.ClientFrame,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
 import { encodeScalar, requestReader } from '../../../src/net/wire/scalar-run.ts'
@@ -33,8 +33,8 @@ const listOf = (...parts: Buffer[]): Buffer => field(4, Buffer.concat(parts))
 const empties = (count: number): Buffer => times(count, field(1, NO_BYTES))
 
 describe('the elements of a list on a node', () => {
-  it('have the same stored, wire and JSON form as an array of them', () => {
-    holds(
+  it('have the same stored, wire and JSON form as an array of them', async () => {
+    await holds(
       fc.property(fc.array(scalar, { maxLength: 80, size: 'max' }), (value) => {
         const plain = { list: { elements: value.map(encodeScalar) } }
         const sent = encodeMessage(wire.Value, plain)

@@ -1,6 +1,6 @@
 /** Keys and values from the whole domain, as the SDK writes them and as Python literals. */
 import { isUtf8 } from 'node:buffer'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 interface Sample {
   readonly key: Buffer
@@ -39,16 +39,19 @@ function isReadAsDouble(number: number): boolean {
   return !Number.isInteger(number) || Math.abs(number) > 2 ** 63
 }
 
-export function samples(): Sample[] {
+export async function samples(): Promise<Sample[]> {
   const list = fc.array(fc.oneof(text, int, bytes))
   const values = [
     ...Object.entries({ string: text, int, bytes, list }),
     ...Array.from({ length: 3 }, () => ['json', document] as const),
   ].map(([type, value]) => fc.record({ type: fc.constant(type as Sample['type']), value }))
-  const drawn = fc.sample(fc.tuple(fc.array(keyPart, { maxLength: 5 }), fc.oneof(...values)), {
-    seed: 1,
-    numRuns: 150,
-  })
+  const drawn = await fc.sample(
+    fc.tuple(fc.array(keyPart, { maxLength: 5 }), fc.oneof(...values)),
+    {
+      seed: 1,
+      numRuns: 150,
+    },
+  )
   return drawn.map(([parts, value], at) => ({
     key: Buffer.concat([Buffer.from(`sdk:${at}:`), ...parts]),
     ...value,

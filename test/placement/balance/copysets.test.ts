@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId, shardId } from '../../../src/base/ids.ts'
 import { runToCompletion } from '../../../src/base/sliced.ts'
 import { DomainRule } from '../../../src/placement/balance/domain-rule.ts'
@@ -63,9 +63,9 @@ describe('the initial copysets', () => {
     })
   }
 
-  it('obey the failure domains and the shares of any nodes, in any order', () => {
+  it('obey the failure domains and the shares of any nodes, in any order', async () => {
     const anyShape = fc.tuple(fc.integer({ min: 1, max: 5 }), fc.integer({ min: 1, max: 60 }))
-    fc.assert(
+    await fc.assert(
       fc.property(anyNodes, anyShape, (nodes, [replicas, shards]) => {
         const rule = DomainRule.of(nodes, replicas)
         const layout = grouped(shards, nodes, replicas, rule)
@@ -82,8 +82,8 @@ describe('the initial copysets', () => {
     )
   })
 
-  it('have every replica if the labels are only preferred', () => {
-    fc.assert(
+  it('have every replica if the labels are only preferred', async () => {
+    await fc.assert(
       fc.property(anyNodes, fc.integer({ min: 1, max: 5 }), (nodes, replicas) => {
         for (const shard of grouped(20, nodes, replicas)) {
           assert.equal(new Set(shard.nodes).size, Math.min(replicas, nodes.length))
@@ -94,7 +94,7 @@ describe('the initial copysets', () => {
 })
 
 describe('a plan with a bounded scatter width', () => {
-  it('moves about the share of the nodes that join, and nothing only for the bound', () => {
+  it('moves about the share of the nodes that join, and nothing only for the bound', async () => {
     const anyCluster = fc.record({
       count: fc.integer({ min: 8, max: 100 }),
       joining: fc.integer({ min: 1, max: 8 }),
@@ -102,7 +102,7 @@ describe('a plan with a bounded scatter width', () => {
       zones: fc.constantFrom(0, 3, 4, 7),
       place: fc.constantFrom(grouped, placed),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(anyCluster, ({ count, joining, perNode, zones, place }) => {
         const before = place(count * perNode, nodesOf(count, zones), 3)
         assert.deepEqual(planOf(before, nodesOf(count, zones), { scatterWidth: 6 }), [])
@@ -119,8 +119,8 @@ describe('a plan with a bounded scatter width', () => {
     )
   })
 
-  it('regroups in steps that obey the failure domains, and then converges', () => {
-    fc.assert(
+  it('regroups in steps that obey the failure domains, and then converges', async () => {
+    await fc.assert(
       fc.property(anyNodes, fc.integer({ min: 2, max: 4 }), fc.nat(8), (nodes, replicas, width) => {
         const rule = DomainRule.of(nodes, replicas)
         const starts = equalStarts(60)

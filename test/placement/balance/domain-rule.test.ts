@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId } from '../../../src/base/ids.ts'
 import {
   DomainRoom,
@@ -52,8 +52,8 @@ describe('the failure-domain rule', () => {
     assert.equal(limitsOf('a/1 a/1 b/2 b/2 c/3 c/4 c/5', 5), '5: 3 per zone, 1 per host')
   })
 
-  it('is satisfied by the initial shards, with as many replicas as it permits', () => {
-    fc.assert(
+  it('is satisfied by the initial shards, with as many replicas as it permits', async () => {
+    await fc.assert(
       fc.property(anyNodes, fc.integer({ min: 1, max: 5 }), (nodes, replicas) => {
         const rule = DomainRule.of(nodes, replicas)
         fc.pre(rule !== undefined)
@@ -64,13 +64,13 @@ describe('the failure-domain rule', () => {
     )
   })
 
-  it('finds by counting exactly the shards for which trying every node finds no target', () => {
+  it('finds by counting exactly the shards for which trying every node finds no target', async () => {
     const anyCase = anyNodes.chain((nodes) => {
       const ids = nodes.map(({ id }) => id)
       const members = fc.subarray(ids, { maxLength: Math.min(5, ids.length) })
       return fc.tuple(fc.constant(nodes), fc.subarray(ids), members, fc.integer({ min: 1, max: 5 }))
     })
-    fc.assert(
+    await fc.assert(
       fc.property(anyCase, ([nodes, available, members, replicas]) => {
         const rule = DomainRule.of(nodes, replicas)
         fc.pre(rule !== undefined)

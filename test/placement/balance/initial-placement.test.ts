@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId } from '../../../src/base/ids.ts'
 import { FailureDomains } from '../../../src/placement/balance/failure-domains.ts'
 import { initialPlacement } from '../../../src/placement/balance/initial-placement.ts'
@@ -54,9 +54,9 @@ describe('initial placement', () => {
     })
   }
 
-  it('does not depend on the order of the nodes', () => {
+  it('does not depend on the order of the nodes', async () => {
     const starts = equalStarts(40)
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyNodes.chain((nodes) =>
           fc.tuple(
@@ -75,8 +75,8 @@ describe('initial placement', () => {
     )
   })
 
-  it('places as many replicas as possible on any set of nodes, at most one per node', () => {
-    fc.assert(
+  it('places as many replicas as possible on any set of nodes, at most one per node', async () => {
+    await fc.assert(
       fc.property(anyNodes, fc.integer({ min: 1, max: 5 }), (nodes, replicas) => {
         for (const preferred of initialPlacement(equalStarts(20), nodes, replicas)) {
           assert.equal(preferred.length, Math.min(replicas, nodes.length))
@@ -118,8 +118,8 @@ describe('initial placement', () => {
     }
   })
 
-  it('satisfies the limits of every level whenever the labels allow it', () => {
-    fc.assert(
+  it('satisfies the limits of every level whenever the labels allow it', async () => {
+    await fc.assert(
       fc.property(anyNodes, (nodes) => {
         // Distinct zones are always possible here: limits of zones do not depend on other labels.
         const zoned = nodes.map((node) => ({

@@ -1,6 +1,6 @@
 /** Initial placement on nodes that share machines, against a search of all sets. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId, TOKEN_END } from '../../../src/base/ids.ts'
 import { DomainRule } from '../../../src/placement/balance/domain-rule.ts'
 import {
@@ -26,10 +26,10 @@ function subsets<Item>(items: readonly Item[], size: number): Item[][] {
 }
 
 describe('the machines of unlabeled nodes', () => {
-  it('hold as few replicas of a shard as the labels allow, and cost no replica', () => {
+  it('hold as few replicas of a shard as the labels allow, and cost no replica', async () => {
     const machines = fc.array(aMachine, { minLength: 2, maxLength: 4 })
     const place = fc.constantFrom(initialPlacement, initialCopysets)
-    fc.assert(
+    await fc.assert(
       fc.property(machines, fc.constantFrom(3, 5), place, (machines, replicas, place) => {
         const nodes = machines
           .flatMap(({ nodes: count, zone, isNamed }, machine) => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { nodeId } from '../../../src/base/ids.ts'
 import {
@@ -93,14 +93,14 @@ describe('a plan', () => {
     }
   }
 
-  it('is close to the minimum number of moves in clusters of any size', () => {
+  it('is close to the minimum number of moves in clusters of any size', async () => {
     const anyCluster = fc.record({
       count: fc.integer({ min: 7, max: 1000 }),
       perNode: fc.integer({ min: 4, max: 12 }),
       zones: fc.constantFrom(0, 3, 4, 7),
       gone: fc.nat(),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(anyCluster, ({ count, perNode, zones, gone }) => {
         const all = nodesOf(count, zones)
         const before = placed(count * perNode, all, 3)
@@ -149,8 +149,8 @@ describe('a plan', () => {
     assert.ok(moved <= minimum * MOVEMENT_BOUND, `${moved} moved, minimum ${minimum}`)
   })
 
-  it('converges, in steps that satisfy the failure domains', () => {
-    fc.assert(
+  it('converges, in steps that satisfy the failure domains', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 4, max: 9 }), fc.constantFrom(2, 3, 4), (count, zones) => {
         const nodes = nodesOf(count, zones)
         const domains = new FailureDomains(nodes, 3)
@@ -172,8 +172,8 @@ describe('a plan', () => {
     )
   })
 
-  it('moves nothing to a node that accepts no replicas, and converges without it', () => {
-    fc.assert(
+  it('moves nothing to a node that accepts no replicas, and converges without it', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 4, max: 9 }),
         fc.integer({ min: 5, max: 60 }),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AssertionError } from '../../../src/base/assert.ts'
 import { nodeId, TOKEN_END, type NodeId } from '../../../src/base/ids.ts'
 import type { PlacementNode } from '../../../src/placement/balance/failure-domains.ts'
@@ -28,8 +28,8 @@ function preferenceList(ring: Ring, token: number, count: number): readonly Node
 }
 
 describe('the ring', () => {
-  it('finds the first point at or after a token, wrapping around at the end', () => {
-    fc.assert(
+  it('finds the first point at or after a token, wrapping around at the end', async () => {
+    await fc.assert(
       fc.property(anyNodes, anyToken, (nodes, at) => {
         const { pointTokens } = new Ring(nodes)
         const found = new Ring(nodes).firstPoint(at)
@@ -50,8 +50,8 @@ describe('the ring', () => {
     assert.deepEqual(counts, [64, 64, 160])
   })
 
-  it('keeps the preference order of the other nodes when a node joins', () => {
-    fc.assert(
+  it('keeps the preference order of the other nodes when a node joins', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 40 }), anyToken, (count, at) => {
         const before = preferenceList(new Ring(nodesOf(count)), at, 3)
         const after = preferenceList(new Ring(nodesOf(count + 1)), at, 3)
@@ -61,8 +61,8 @@ describe('the ring', () => {
     )
   })
 
-  it('prefers distinct nodes, in distinct zones while there are enough', () => {
-    fc.assert(
+  it('prefers distinct nodes, in distinct zones while there are enough', async () => {
+    await fc.assert(
       fc.property(anyNodes, anyToken, fc.integer({ min: 1, max: 5 }), (nodes, at, count) => {
         const preferred = preferenceList(new Ring(nodes), at, count)
         assert.equal(preferred.length, Math.min(count, nodes.length))
@@ -114,8 +114,8 @@ describe('failure domains', () => {
     assert.ok(!three.allows([0, 1], -1, 1), 'a node twice')
   })
 
-  it('give targets that add up, stay within the limits, and follow capacity', () => {
-    fc.assert(
+  it('give targets that add up, stay within the limits, and follow capacity', async () => {
+    await fc.assert(
       fc.property(
         anyNodes,
         fc.integer({ min: 1, max: 5 }),

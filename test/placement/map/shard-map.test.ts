@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId, replicaId, shardId, token, TOKEN_END } from '../../../src/base/ids.ts'
 import { ShardMap } from '../../../src/placement/map/shard-map.ts'
 import type { Descriptor } from '../../../src/shard/descriptor.ts'
@@ -90,8 +90,8 @@ function usedBytes(): number {
 }
 
 describe('ShardMap', () => {
-  it('matches the reference implementation for any sequence of updates', () => {
-    fc.assert(
+  it('matches the reference implementation for any sequence of updates', async () => {
+    await fc.assert(
       fc.property(fc.array(anyDescriptor, { maxLength: 40 }), (descriptors) => {
         const map = new ShardMap()
         const model = new LinearMap()

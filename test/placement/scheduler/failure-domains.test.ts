@@ -1,6 +1,6 @@
 /** The scheduler and the state machine under the failure-domain rule. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId, timestamp } from '../../../src/base/ids.ts'
 import { RELEASE } from '../../../src/base/release.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
@@ -221,13 +221,13 @@ describe('the scheduler under the failure-domain rule', () => {
     assert.deepEqual(reasons, [undefined, 'no other voter is left'])
   })
 
-  it('never shares a host, whatever fails and however the replication factor changes', () => {
+  it('never shares a host, whatever fails and however the replication factor changes', async () => {
     const anyStep = fc.record({
       node: fc.integer({ min: 1, max: 9 }),
       replicas: fc.constantFrom(0, 0, 3, 5),
       seconds: fc.nat(20),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 8 }), (steps) => {
         const model = modelOf('x/a x/a x/b y/c y/c y/d z/e z/e z/f')
         const check = (): void => {

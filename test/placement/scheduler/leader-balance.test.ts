@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { NodeId, ShardId } from '../../../src/base/ids.ts'
 import { nodeId, shardId } from '../../../src/base/ids.ts'
 import { ReplicaHosts } from '../../../src/placement/scheduler/replica-hosts.ts'
@@ -39,8 +39,8 @@ function movesFor(
 const all = <T>(value: T): T[] => Array.from({ length: 8 }, () => value)
 
 describe('leaders', () => {
-  it('converge, with no node far above the others', () => {
-    fc.assert(
+  it('converge, with no node far above the others', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom(...NODES), { minLength: 8, maxLength: 8 }),
         fc.array(fc.nat(1000), { minLength: 8, maxLength: 8 }),

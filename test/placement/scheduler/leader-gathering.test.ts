@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId, shardId, type NodeId, type ShardId } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { CpuLoad } from '../../../src/placement/scheduler/cpu-load.ts'
@@ -179,9 +179,9 @@ describe('the leaders of a replica set', () => {
     assert.equal(model.pass(600), 0)
   })
 
-  it('come to rest under any steady load', () => {
+  it('come to rest under any steady load', async () => {
     const share = (min: number, max: number) => fc.integer({ min, max }).map((n) => n / 100)
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(spread(12), gathered(12), [...spread(6), ...gathered(6, [4, 1, 2])]),
         fc.array(share(0, 25), { minLength: 12, maxLength: 12 }),

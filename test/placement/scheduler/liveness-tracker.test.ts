@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AssertionError } from '../../../src/base/assert.ts'
 import { nodeId } from '../../../src/base/ids.ts'
 import { LivenessTracker } from '../../../src/placement/scheduler/liveness-tracker.ts'
@@ -88,13 +88,13 @@ describe('liveness', () => {
     )
   })
 
-  it('never marks a node down that reported within the timeout', () => {
+  it('never marks a node down that reported within the timeout', async () => {
     const anyEvent = fc.record({
       after: fc.integer({ min: 0, max: 30_000 }),
       beats: fc.boolean(),
       applies: fc.boolean(),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyEvent), (events) => {
         const liveness = livenessWith('up')
         let now = 0

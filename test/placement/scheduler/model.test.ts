@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { ModelOptions } from './model.ts'
@@ -54,8 +54,8 @@ function runUntilStable(model: Model): void {
 }
 
 describe('the scheduler under random faults', () => {
-  it('converges to full replication, and no queue undoes its own work', () => {
-    fc.assert(
+  it('converges to full replication, and no queue undoes its own work', async () => {
+    await fc.assert(
       fc.property(anyCluster, anyFaults, fc.nat(), (options, faults, seed) => {
         const model = new Model(options, new SeededRandom(seed))
         model.failures = 30

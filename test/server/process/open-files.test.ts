@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import sinon from 'sinon'
 import { ConnectionSlots } from '../../../src/server/services/intake/connection-slots.ts'
 import { ALARM_MS, DescriptorShortage } from '../../../src/server/process/descriptor-shortage.ts'
@@ -17,9 +17,9 @@ function systemError(code: string): Error {
 }
 
 describe('the plan of open files', () => {
-  it('stays below every usable limit, and leaves descriptors for clients', () => {
+  it('stays below every usable limit, and leaves descriptors for clients', async () => {
     const limits = fc.integer({ min: OPEN_FILES_MIN, max: 2 ** 21 })
-    fc.assert(
+    await fc.assert(
       fc.property(limits, fc.integer({ min: 16, max: 30 }), (limit, power) => {
         const logFileSize = 2 ** power
         const {

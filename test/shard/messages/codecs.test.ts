@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { MalformedBytes } from '../../../src/base/bytes.ts'
 import { FatalError } from '../../../src/base/errors.ts'
 import { keyOfText, segment, timestamp } from '../../../src/base/ids.ts'
@@ -56,16 +56,16 @@ function checkCodec<T>(
     }
   }
   describe(name, () => {
-    it('reads back what was written', () => {
-      fc.assert(
+    it('reads back what was written', async () => {
+      await fc.assert(
         fc.property(arbitrary, (value) => {
           assert.deepEqual(decode(encode(value)), value)
         }),
       )
     })
 
-    it('rejects every proper prefix, and a trailing byte', () => {
-      fc.assert(
+    it('rejects every proper prefix, and a trailing byte', async () => {
+      await fc.assert(
         fc.property(arbitrary, fc.nat(), (value, cut) => {
           const bytes = encode(value)
           assert.throws(() => decode(bytes.subarray(0, cut % bytes.length)), MalformedBytes)
@@ -74,8 +74,8 @@ function checkCodec<T>(
       )
     })
 
-    it('throws only MalformedBytes on corrupt bytes', () => {
-      fc.assert(
+    it('throws only MalformedBytes on corrupt bytes', async () => {
+      await fc.assert(
         fc.property(arbitrary, fc.nat(), fc.nat(255), (value, at, byte) => {
           const bytes = Buffer.from(encode(value))
           bytes[at % bytes.length] = byte
@@ -85,8 +85,8 @@ function checkCodec<T>(
       )
     })
 
-    it('throws only MalformedBytes on random bytes', () => {
-      fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), onlyMalformed), runs(500))
+    it('throws only MalformedBytes on random bytes', async () => {
+      await fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), onlyMalformed), runs(500))
     })
   })
 }
@@ -108,8 +108,8 @@ describe('shard codecs', () => {
     (bytes) => decodeConflict(CONFLICT_KEY, Buffer.from(bytes)),
   )
 
-  it('a batch contains its commands exactly as the gateway encoded them', () => {
-    fc.assert(
+  it('a batch contains its commands exactly as the gateway encoded them', async () => {
+    await fc.assert(
       fc.property(aBatch, (batch) => {
         const bytes = encodeWholeBatch(batch)
         for (const command of batch.commands) assert(bytes.includes(encodeCommand(command)))

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import sinon from 'sinon'
 import { keyOfText, timestamp, type Key } from '../../../src/base/ids.ts'
 import { tokenOf } from '../../../src/model/token.ts'
@@ -126,7 +126,7 @@ describe('scan', () => {
     assert.equal(shard.machine.planScan(scanOf(), timestamp(T0 - 1)).kind, 'too-old')
   })
 
-  it('matches point reads at any timestamp, with any limit and in both directions', () => {
+  it('matches point reads at any timestamp, with any limit and in both directions', async () => {
     // A step writes a run of keys, so that some runs of tombstones exceed the first engine read.
     const step = fc.record({
       first: fc.nat(KEYS - 1),
@@ -134,7 +134,7 @@ describe('scan', () => {
       deletes: fc.boolean(),
       flushes: fc.boolean(),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 8 }),
         fc.constantFrom('ring', 'forward', 'reverse'),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, it } from 'mocha'
 import { MalformedBytes } from '../../../src/base/bytes.ts'
 import { contiguous } from '../../../src/base/gather-list.ts'
@@ -36,9 +36,9 @@ function allRows(versions: readonly HistoryVersion[]): Buffer[] {
 }
 
 describe('history rows', () => {
-  it('round-trip their versions, oldest first, in as many rows as the sizes require', () => {
+  it('round-trip their versions, oldest first, in as many rows as the sizes require', async () => {
     const sizes = fc.array(fc.integer({ min: 0, max: 5000 }), { minLength: 1, maxLength: 30 })
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, (chosen) => {
         const versions = chosen.map((size, i) => ({
           version: version(10 + i, size),

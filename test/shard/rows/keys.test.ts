@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { MalformedBytes } from '../../../src/base/bytes.ts'
 import {
   keyspaceId,
@@ -48,9 +48,9 @@ const inside = (key: Buffer, { gte, lt }: KeyBounds): boolean =>
   key.compare(gte) >= 0 && key.compare(lt) < 0
 
 describe('engine keys', () => {
-  it('of heads sort by keyspace, token and key', () => {
+  it('of heads sort by keyspace, token and key', async () => {
     const place = fc.tuple(fc.nat(2), aToken, aKey)
-    fc.assert(
+    await fc.assert(
       fc.property(place, place, (a, b) => {
         const [keyA, keyB] = [a, b].map(([keyspace, at, key]) =>
           headKey(SEGMENT, keyspaceId(keyspace), at, key),
@@ -62,9 +62,9 @@ describe('engine keys', () => {
     )
   })
 
-  it('of history sort by keyspace, token and key, then newest first', () => {
+  it('of history sort by keyspace, token and key, then newest first', async () => {
     const place = fc.tuple(aToken, aKey, aTimestamp)
-    fc.assert(
+    await fc.assert(
       fc.property(place, place, (a, b) => {
         const [keyA, keyB] = [a, b].map(([at, key, time]) =>
           historyKey(SEGMENT, KEYSPACE, at, key, time),
@@ -76,8 +76,8 @@ describe('engine keys', () => {
     )
   })
 
-  it('decode to the fields that they were built from', () => {
-    fc.assert(
+  it('decode to the fields that they were built from', async () => {
+    await fc.assert(
       fc.property(aToken, aKey, aTimestamp, (at, key, time) => {
         const head = { keyspace: KEYSPACE, token: at, key }
         assert.deepEqual(decodeHeadKey(headKey(SEGMENT, KEYSPACE, at, key)), head)
@@ -135,8 +135,8 @@ describe('engine keys', () => {
     assert.throws(() => decodeHistoryKey(good.subarray(0, 15)), MalformedBytes)
   })
 
-  it("history at or below T holds exactly the key's versions up to T", () => {
-    fc.assert(
+  it("history at or below T holds exactly the key's versions up to T", async () => {
+    await fc.assert(
       fc.property(aKey, aKey, aTimestamp, aTimestamp, (key, other, time, upTo) => {
         const bounds = historyAtOrBelow(SEGMENT, KEYSPACE, 1, key, upTo)
         const row = historyKey(SEGMENT, KEYSPACE, 1, other, time)
@@ -146,8 +146,8 @@ describe('engine keys', () => {
     )
   })
 
-  it("a partition's bounds hold exactly its keys in [start, end)", () => {
-    fc.assert(
+  it("a partition's bounds hold exactly its keys in [start, end)", async () => {
+    await fc.assert(
       fc.property(aToken, aToken, aKey, aKey, aKey, (at, other, key, start, end) => {
         const bounds = partitionBounds(SEGMENT, KEYSPACE, at, start, end)
         const expected = other === at && key >= start && (end === '' || key < end)
@@ -157,8 +157,8 @@ describe('engine keys', () => {
     )
   })
 
-  it("a keyspace's bounds hold exactly the tokens of the range, up to the end of the ring", () => {
-    fc.assert(
+  it("a keyspace's bounds hold exactly the tokens of the range, up to the end of the ring", async () => {
+    await fc.assert(
       fc.property(fc.nat(4), aToken, aKey, fc.nat(2), (keyspace, at, key, start) => {
         const range = { start, end: TOKEN_END }
         for (const table of ['heads', 'history'] as const) {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
 import { keyspaceId, timestamp } from '../../../src/base/ids.ts'
 import type { Command } from '../../../src/shard/messages/command.ts'
@@ -29,9 +29,9 @@ const DROP_ORDERED = drop(ORDERED)
 const inOrdered = { keyspace: ORDERED }
 
 describe('the set of dropped keyspaces', () => {
-  it('contains exactly the added ids, in the fewest ranges, also after decoding', () => {
+  it('contains exactly the added ids, in the fewest ranges, also after decoding', async () => {
     const anyRange = fc.tuple(fc.integer({ min: 1, max: 30 }), fc.integer({ min: 1, max: 5 }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyRange), (added) => {
         let dropped = new DroppedKeyspaces()
         const ids = new Set<number>()

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keyOfText, timestamp, token } from '../../../src/base/ids.ts'
 import {
   decodeGarbageList,
@@ -18,9 +18,9 @@ const aRow = fc.record({
 })
 
 describe('the part of a garbage list', () => {
-  it('has the rows whose tokens are in the range, and is undefined without any', () => {
+  it('has the rows whose tokens are in the range, and is undefined without any', async () => {
     const rowsAndRange = [fc.array(aRow, { minLength: 1 }), fc.nat(9), fc.nat(10)] as const
-    holds(
+    await holds(
       fc.property(...rowsAndRange, (rows, start, end) => {
         const writer = new ListWriter()
         for (const row of rows) {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keyOfText, timestamp, token } from '../../../src/base/ids.ts'
 import { isOutline, withoutValue } from '../../../src/shard/rows/outlines.ts'
 import { HeadCacheBudget } from '../../../src/shard/state/head-cache-budget.ts'
@@ -92,8 +92,8 @@ describe('the versions of a key in the head cache', () => {
     assert.equal(twin.staged.length, 2)
   })
 
-  it('matches a simple model whenever it is read, staged, cleaned up or split', () => {
-    holds(
+  it('matches a simple model whenever it is read, staged, cleaned up or split', async () => {
+    await holds(
       fc.property(fc.array(aStep, { maxLength: 150, size: 'max' }), (steps) => {
         const budget = new HeadCacheBudget(Infinity)
         const caches = [new HeadCache(budget, INCARNATION)]

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keyspaceId } from '../../../src/base/ids.ts'
 import {
   hasFenceAfter,
@@ -10,7 +10,7 @@ import {
 import { runs } from '../../properties.ts'
 
 describe('name fences', () => {
-  it('stay few, and never admit a map from before a change, in any order of delivery', () => {
+  it('stay few, and never admit a map from before a change, in any order of delivery', async () => {
     const aChange = fc.tuple(
       fc.integer({ min: 1, max: 40 }).map(keyspaceId),
       fc.integer({ min: 1, max: 60 }),
@@ -28,7 +28,7 @@ describe('name fences', () => {
         for (const [id, version] of changes) assert(isFenced(fences, id, version - 1))
       },
     )
-    fc.assert(property, runs(100))
+    await fc.assert(property, runs(100))
   })
 
   it('do not concern other keyspaces while there are few', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { segment, timestamp, type OperationId } from '../../../src/base/ids.ts'
 import { shardTableBounds } from '../../../src/shard/rows/keys.ts'
 import type { Outcome } from '../../../src/shard/state/outcome-rows.ts'
@@ -279,7 +279,7 @@ describe('outcome table', () => {
     assert.deepEqual(named(T0 + 9 * SECOND), [late])
   })
 
-  it('loads the same records and marks that a running table has, at any time', () => {
+  it('loads the same records and marks that a running table has, at any time', async () => {
     const step = fc.record({
       sequence: fc.nat(20),
       client: fc.constantFrom('c1', 'c2'),
@@ -288,7 +288,7 @@ describe('outcome table', () => {
       wait: fc.nat(10),
       kind: fc.constantFrom('applied', 'committed', 'rejected', 'forget', 'reload'),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const running = new Fixture()
         const loading = new Fixture()

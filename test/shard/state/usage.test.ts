@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
 import { timestamp } from '../../../src/base/ids.ts'
 import { keyspaceBounds } from '../../../src/shard/rows/keys.ts'
@@ -51,14 +51,14 @@ describe('timed counts', () => {
     assert.equal(counts.count, 0)
   })
 
-  it('subtract exactly what is removed, however spans were merged, and stay small', () => {
+  it('subtract exactly what is removed, however spans were merged, and stay small', async () => {
     const anyTime = fc.integer({ min: 0, max: 1000 }).map((minute) => at(T0 + minute * MINUTE))
     const anyStep = fc.oneof(
       fc.record({ add: anyTime, bytes: fc.nat(100) }),
       fc.record({ remove: fc.nat() }),
       fc.record({ collect: anyTime }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 200 }), (steps) => {
         let counts = new TimedCounts()
         let present: { at: number; bytes: number }[] = []
@@ -166,7 +166,7 @@ describe('the usage of a keyspace in a shard', () => {
     assert.equal(usageOf(shard.replica)?.keys, 2)
   })
 
-  it('matches a count of all rows on every replica, also after a restart', () => {
+  it('matches a count of all rows on every replica, also after a restart', async () => {
     const name = fc.constantFrom('a', 'b', 'c', 'd')
     const anyWrite = fc.oneof(
       fc
@@ -176,7 +176,7 @@ describe('the usage of a keyspace in a shard', () => {
       name.map((key) => ({ increment: `n${key}` }) as const),
       fc.constant({ restart: true } as const),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyWrite, { maxLength: 40 }), (steps) => {
         const shard = new TestShard()
         const follower = new TestReplica({ cacheBytes: 0 })

@@ -60,7 +60,7 @@ interface Previous {
 export class Collections implements Workload {
   readonly name = 'collections'
   private readonly world: World
-  private readonly values: IssueValues
+  private values!: IssueValues
   private readonly backups: BackupClient
   /** The keyspaces that were restored with the collection. */
   private readonly restored: string[] = []
@@ -68,11 +68,11 @@ export class Collections implements Workload {
 
   constructor(world: World) {
     this.world = world
-    this.values = new IssueValues(world.random.integer(0, 2 ** 30))
     this.backups = new BackupClient([rigTransport(() => choose(world.random, world.cluster.all))])
   }
 
   async run(): Promise<void> {
+    this.values = await IssueValues.draw(this.world.random.integer(0, 2 ** 30))
     const [operator, ...workers] = await startWorkers(this.world, 6, 6100)
     await this.createKeyspace()
     await Promise.all([

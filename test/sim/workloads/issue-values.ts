@@ -1,5 +1,5 @@
 /** The documents and filters of the `collections` workload. Each run draws its own values. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import type { JsonData, JsonObject } from '../../../src/client/index.ts'
 import { accepted, type ModelQuery } from '../../cluster/rig/query-model.ts'
@@ -41,14 +41,18 @@ export class IssueValues {
   /** Few enough that documents tie, and that bounds meet stored values. */
   private readonly ranks: Record<'number' | 'string' | 'time' | 'any', readonly JsonData[]>
 
-  constructor(seed: number) {
-    const some = (values: fc.Arbitrary<JsonData>): JsonData[] =>
+  private constructor(ranks: IssueValues['ranks']) {
+    this.ranks = ranks
+  }
+
+  static async draw(seed: number): Promise<IssueValues> {
+    const some = (values: fc.Arbitrary<JsonData>): Promise<JsonData[]> =>
       fc.sample(fc.noBias(values), { seed: seed++, numRuns: 8 })
-    const number = some(fc.oneof(anyDouble, anyDouble, anyInt64))
-    const string = [...some(fc.oneof(anyText, aLongText)), `${LONG}a`, `${LONG}b`]
-    const time = some(aTime)
-    const any = [null, ...some(anyFieldValue), ...number, ...string, ...time]
-    this.ranks = { number, string, time, any }
+    const number = await some(fc.oneof(anyDouble, anyDouble, anyInt64))
+    const string = [...(await some(fc.oneof(anyText, aLongText))), `${LONG}a`, `${LONG}b`]
+    const time = await some(aTime)
+    const any = [null, ...(await some(anyFieldValue)), ...number, ...string, ...time]
+    return new IssueValues({ number, string, time, any })
   }
 
   document(random: SeededRandom): JsonObject {

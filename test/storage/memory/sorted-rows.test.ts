@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SortedRows } from './sorted-rows.ts'
 
 const key = fc.integer({ min: 0, max: 999 }).map((number) => String(number).padStart(3, '0'))
@@ -12,8 +12,8 @@ const step = fc.oneof(
 )
 
 describe('sorted rows', () => {
-  it('count the same bytes in a range as a scan does, also in frozen copies', () => {
-    fc.assert(
+  it('count the same bytes in a range as a scan does, also in frozen copies', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const rows = new SortedRows()
         // More than fit into one chunk.

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { isCanonicalWithin } from '../../../src/versions/json/canonical-check.ts'
@@ -53,7 +53,7 @@ describe('canonical JSON', () => {
     })
   }
 
-  it('is recognized exactly if canonicalizing would change nothing', () => {
+  it('is recognized exactly if canonicalizing would change nothing', async () => {
     const joined = (...tokens: string[]) =>
       fc.array(fc.constantFrom(...tokens), { maxLength: 6 }).map((some) => some.join(''))
     const number = joined('0', '.', '-', '5', '00000', '123456789', '92233720368', 'e+21', 'e-7')
@@ -61,7 +61,7 @@ describe('canonical JSON', () => {
     const string = joined('a', '!', '#', 'é', ...escapes).map((content) => `"${content}"`)
     const object = fc.tuple(string, string).map(([a, b]) => `{${a}:[],${b}:{}}`)
     const texts = fc.oneof(number, string, object, joined('[', ']', '{', '}', ',', '"a":', 'null'))
-    holds(
+    await holds(
       fc.property(texts, (text) => {
         let expected = false
         try {
@@ -76,12 +76,12 @@ describe('canonical JSON', () => {
     )
   })
 
-  it('has one form for all spellings of a double beyond the 64-bit integers', () => {
+  it('has one form for all spellings of a double beyond the 64-bit integers', async () => {
     const magnitude = fc.oneof(
       fc.double({ min: 2 ** 63, max: 1e22, noNaN: true }),
       fc.double({ min: 2 ** 63, noNaN: true, noDefaultInfinity: true }),
     )
-    holds(
+    await holds(
       fc.property(magnitude, fc.constantFrom(1, -1), (size, sign) => {
         const double = size * sign
         fc.pre(size > 2 ** 63)
@@ -112,9 +112,9 @@ describe('canonical JSON', () => {
     })
   })
 
-  it('has the value that JSON.parse finds, whatever the layout', () => {
+  it('has the value that JSON.parse finds, whatever the layout', async () => {
     const data = fc.jsonValue({ stringUnit: 'binary', maxDepth: 4 })
-    holds(
+    await holds(
       fc.property(data, fc.nat(3), (value, indent) => {
         const text = JSON.stringify(value, undefined, indent)
         assert.deepEqual(reference(canonical(text)), reference(text))
@@ -123,10 +123,10 @@ describe('canonical JSON', () => {
     )
   })
 
-  it('accepts damaged text exactly if JSON.parse does, apart from its stricter rules', () => {
+  it('accepts damaged text exactly if JSON.parse does, apart from its stricter rules', async () => {
     const random = new SeededRandom(Number(process.env['PROPERTY_SEED'] ?? 51))
     const pick = <T>(choices: readonly T[]) => choices[random.integer(0, choices.length - 1)]!
-    const samples = fc.sample(arbitraryDocument, 200).map(({ value }) => fromUtf8(value))
+    const samples = (await fc.sample(arbitraryDocument, 200)).map(({ value }) => fromUtf8(value))
     const pieces = [
       ...'{}[],:"\\/-+.0129eEut \n\t\v\0\x7f\xa0é'.split(''),
       ...['', '', 'null', 'true', '\\u', '\\u0061', '\\ud83d', '\\ude00', '"a":1,', '1e400'],
@@ -158,8 +158,8 @@ describe('canonical JSON', () => {
     )
   })
 
-  it('stays canonical and within the limit when it is truncated', () => {
-    holds(
+  it('stays canonical and within the limit when it is truncated', async () => {
+    await holds(
       fc.property(arbitraryDocument, fc.nat(80), ({ value }, limit) => {
         const cut = truncateJson(value, limit)
         assert(isCanonical(cut), cut)

@@ -1,7 +1,7 @@
 /** Properties of merges, for two sides that make random edits to one base. */
 import assert from 'node:assert/strict'
 import { isDeepStrictEqual as isEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isCanonical } from '../../../src/versions/json/canonicalize.ts'
 import { holds } from '../../properties.ts'
 import { aName, dataIn, doc, merge, someData } from './support.ts'
@@ -110,9 +110,9 @@ function assertElementsKept(arrays: Data[][]): void {
 }
 
 describe('a merge of randomly edited documents', () => {
-  it('never drops a change that only one side made', () => {
+  it('never drops a change that only one side made', async () => {
     const counts = { merged: 0, rejected: 0 }
-    holds(
+    await holds(
       fc.property(someSides, fc.boolean(), (sides, mineIsHigher) => {
         const result = merge(...sides, { mineIsHigher })
         counts[result.kind === 'merged' ? 'merged' : 'rejected']++
@@ -125,13 +125,13 @@ describe('a merge of randomly edited documents', () => {
     assert(counts.merged > counts.rejected && counts.rejected > 50, JSON.stringify(counts))
   })
 
-  it('has the same result if the sides and their dots are swapped, under any rules', () => {
+  it('has the same result if the sides and their dots are swapped, under any rules', async () => {
     const rules = fc.dictionary(
       fc.constantFrom('/items', '/tags', '/*', '/*/*', '/items/*/qty', '/items/1'),
       fc.constantFrom('counter', 'max', 'lww', 'atomic', 'set', 'list', 'key:qty'),
       { maxKeys: 2 },
     )
-    holds(
+    await holds(
       fc.property(someSides, rules, ([base, theirs, mine], rules) => {
         const swapped: Data = merge(base, mine, theirs, { rules, mineIsHigher: false })
         for (const field of swapped.detail?.fields ?? []) {

@@ -1,6 +1,6 @@
 /** A merge applies a rule wherever it stands, or fails. Evaluation version 5 skipped some. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { diffDistinct } from '../../../src/versions/distinct-diff.ts'
 import { diffSequences, type Hunk } from '../../../src/versions/sequence-diff.ts'
 import { holds } from '../../properties.ts'
@@ -172,7 +172,7 @@ describe('the rules of a merge', () => {
     assert.deepEqual(outcome([null, n(1), n(1)], { evaluation, rules: INNER }), n(2))
   })
 
-  it('keep the later of two times under max, whatever their offsets and precision', () => {
+  it('keep the later of two times under max, whatever their offsets and precision', async () => {
     const rules = { '/f': 'max' }
     const offsets = { Z: 0, '+09:00': 540, '-05:00': -300, '+0545': 345, '−01:00': -60 }
     const aTime = fc
@@ -182,7 +182,7 @@ describe('the rules of a merge', () => {
         const local = new Date(ms + minutes * 60_000).toISOString()
         return { ms, text: local.replace(/(\.000)?Z/, offset) }
       })
-    holds(
+    await holds(
       fc.property(aTime, aTime, (a, b) => {
         const result = outcome(['', a.text, b.text], { rules })
         assert.equal(outcome(['', b.text, a.text], { rules }), result)
@@ -200,7 +200,7 @@ describe('the rules of a merge', () => {
     }
   })
 
-  it('count both increments of a counter or report a conflict, whatever encloses it', () => {
+  it('count both increments of a counter or report a conflict, whatever encloses it', async () => {
     /** Each enclosure has its step in a pointer, and finds what it encloses. */
     const byKey = (name: string, ...others: Data[]) => ({
       step: '*',
@@ -226,7 +226,7 @@ describe('the rules of a merge', () => {
     const aStart = fc.constantFrom<Data>(10, 10, _, null, 'text', false, {}, [])
     const aStep = fc.integer({ min: 1, max: 2 })
     const counts = { merged: 0, rejected: 0 }
-    holds(
+    await holds(
       fc.property(levels, aStart, fc.nat(3), aStep, aStep, (path, start, cut, their, my) => {
         const rules: Record<string, string> = {}
         let pointer = '/f'
@@ -283,12 +283,12 @@ describe('a merge of an array that one side sorted', () => {
     )
   })
 
-  it('uses a shortest difference', () => {
+  it('uses a shortest difference', async () => {
     const numbers = Array.from({ length: 150 }, (_, number) => number)
     const aSequence = fc.shuffledSubarray(numbers, { minLength: 100 })
     const size = (hunks: readonly Hunk[]) =>
       hunks.reduce((sum, { start, end, from, to }) => sum + end - start + to - from, 0)
-    holds(
+    await holds(
       fc.property(aSequence, aSequence, (before, after) => {
         const hunks = diffDistinct(before, after, { steps: 10_000 })!
         const patched = hunks.reduceRight(

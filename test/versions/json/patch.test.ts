@@ -1,6 +1,6 @@
 /** Patches beyond the RFCs, whose cases are in conformance.test.ts. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isCanonical } from '../../../src/versions/json/canonicalize.ts'
 import { applyMergePatch } from '../../../src/versions/json/merge-patch.ts'
 import { formatPatch, parsePatch } from '../../../src/versions/json/patch-steps.ts'
@@ -112,7 +112,7 @@ describe('a patch', () => {
     }
   })
 
-  it('has a canonical result of exactly the size that it checks, and survives being formatted', () => {
+  it('has a canonical result of exactly the size that it checks, and survives being formatted', async () => {
     const pointer = fc
       .array(fc.oneof(aName, fc.constantFrom('a', 'b', '0', '-')), { minLength: 1, maxLength: 2 })
       .map(pointerOf)
@@ -127,7 +127,7 @@ describe('a patch', () => {
       'exclude',
     )
     const step = fc.record({ op: ops, path: pointer, from: pointer, value: someData })
-    holds(
+    await holds(
       fc.property(fc.array(step, { minLength: 8, maxLength: 12 }), (candidates) => {
         const data = { a: [0, 1, 0], b: { a: [null] } }
         const steps: unknown[] = []

@@ -1,5 +1,5 @@
 /** Shared support for the tests of documents: generators, and merges and patches of plain data. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { dataOf, documentText } from '../../../src/client/wire/documents.ts'
 import { parseJson } from '../../../src/versions/json/canonicalize.ts'
 import { applyPatch } from '../../../src/versions/json/patch.ts'

@@ -1,6 +1,6 @@
 /** Tests the rules by which nodes agree on cluster time, without a running cluster. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId, type NodeId } from '../../../../src/base/ids.ts'
 import { ClusterClock } from '../../../../src/server/common/peers/cluster-clock.ts'
 import { runs } from '../../../properties.ts'
@@ -281,14 +281,14 @@ describe('cluster time', () => {
     for (const id of [1, 2, 3, 4, 5]) near(machines.off(id))
   })
 
-  it('stays within the maximum offset while most clocks are correct, whatever the others do', () => {
+  it('stays within the maximum offset while most clocks are correct, whatever the others do', async () => {
     const step = fc.record({
       pick: fc.integer({ min: 0, max: 1 }),
       by: fc.constantFrom(-HOUR, -2 * SECOND, -300_000, 300_000, 2 * SECOND, HOUR),
       restarts: fc.boolean(),
       forMs: fc.integer({ min: 1, max: 3_000 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(3, 5), fc.array(step, { maxLength: 12 }), (size, steps) => {
         const machines = started(Array.from({ length: size }, () => 0))
         for (const { pick, by, restarts, forMs } of steps) {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { RingKvError, type ErrorCode } from '../../../../src/base/errors.ts'
 import {
   DEFAULT_KEYSPACE,
@@ -75,8 +75,8 @@ function assertRejected(code: ErrorCode, text: RegExp, run: () => unknown): void
 }
 
 describe('values on the wire', () => {
-  it('survive a round trip', () => {
-    fc.assert(
+  it('survive a round trip', async () => {
+    await fc.assert(
       fc.property(anyValue, (value) => {
         const sent = encodeMessage(wire.Value, encodeValue(value))
         assert.ok(valuesEqual(decodeValue(wire.Value.decode(sent)), value))
@@ -255,7 +255,7 @@ describe('reads on the wire', () => {
     )
   })
 
-  it('turn a prefix into a range that contains exactly the keys that start with it', () => {
+  it('turn a prefix into a range that contains exactly the keys that start with it', async () => {
     const key = fc.uint8Array({ minLength: 1, maxLength: 4 }).map((raw) => Buffer.from(raw))
     const prefix = fc.uint8Array({ minLength: 1, maxLength: 3 }).map((raw) => Buffer.from(raw))
     const highBytes = fc.constantFrom(
@@ -263,7 +263,7 @@ describe('reads on the wire', () => {
       Buffer.from([1, 255]),
       Buffer.from([255, 255]),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(key, fc.oneof(prefix, highBytes), (someKey, somePrefix) => {
         const scan = decodeScan(TEST_CONTEXT, { prefix: somePrefix })
         const text = someKey.toString('latin1')

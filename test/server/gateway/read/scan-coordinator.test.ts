@@ -3,7 +3,7 @@
  * split.
  */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   DEFAULT_KEYSPACE,
   keyOfText,
@@ -185,8 +185,8 @@ function namesOf(response: Response): string[] {
 }
 
 describe('a scan over many shards', () => {
-  it('returns every row once, in ring order, under any response order and concurrent splits', () => {
-    fc.assert(
+  it('returns every row once, in ring order, under any response order and concurrent splits', async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 20 }), fc.nat(60), (seed, shards, count) => {
         const random = new SeededRandom(seed)
         const ring = new ScannedRing(
@@ -226,9 +226,9 @@ describe('a scan over many shards', () => {
     )
   })
 
-  it('can be read in parallel segments without duplicate or missing rows', () => {
+  it('can be read in parallel segments without duplicate or missing rows', async () => {
     let divided = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 20 }), fc.nat(200), (seed, shards, count) => {
         const random = new SeededRandom(seed)
         const keys = Array.from({ length: count }, (_, i) => `key-${i}`)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { RequestPool } from '../../../../src/server/flow/memory/request-pool.ts'
 import { ROUTES } from '../../../../src/server/services/http/routes.ts'
 import { runs } from '../../../properties.ts'
@@ -275,7 +275,7 @@ describe('bad requests to the HTTP API', () => {
         text,
       )
     const seen = new Set<number>()
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.record({
         route: fc.constantFrom(...ROUTES),
         query: fc.oneof(fc.constant(''), fc.constantFrom(...queries)),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { z } from 'zod'
 import { RingKvError } from '../../../../src/base/errors.ts'
 import type { Sliced } from '../../../../src/base/sliced.ts'
@@ -46,8 +46,8 @@ describe('JSON in requests to the HTTP API', () => {
     .tuple(json, fc.constantFrom(0, 1))
     .map(([value, indent]) => JSON.stringify(value, null, indent))
 
-  it('denotes the same values as in kvctl', () => {
-    holds(
+  it('denotes the same values as in kvctl', async () => {
+    await holds(
       fc.property(texts, (text) => {
         assert.deepEqual(
           attempt(() => JSON.parse(jsonOfValue(valueOf(text).result)!.text), RingKvError),
@@ -76,9 +76,9 @@ describe('JSON in requests to the HTTP API', () => {
     }
   })
 
-  it('is accepted exactly if JSON.parse accepts it', () => {
+  it('is accepted exactly if JSON.parse accepts it', async () => {
     const pieces = fc.constantFrom('', ',', '"', ']', '}', '[', '{', ':', ' ', '\\', '0', '\u00a0')
-    holds(
+    await holds(
       fc.property(texts, fc.nat(), fc.nat(1), pieces, (whole, position, cut, piece) => {
         const at = position % whole.length
         const text = whole.slice(0, at) + piece + whole.slice(at + cut)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Validator } from '@seriousme/openapi-schema-validator'
 import { RingKvError } from '../../../../src/base/errors.ts'
 import { currentScope } from '../../../../src/flow/request-scope.ts'
@@ -131,7 +131,7 @@ describe('the routes of the HTTP API', () => {
     await check('%2541%2F', Buffer.from('%41/'))
     const keys = fc.uint8Array({ minLength: 1, maxLength: 12 })
     await fc.assert(
-      fc.asyncProperty(keys, (key) => check(escaped(key), Buffer.from(key))),
+      fc.property(keys, (key) => check(escaped(key), Buffer.from(key))),
       runs(15),
     )
     await api.ok('PUT /keys?key=a+b', 'space')

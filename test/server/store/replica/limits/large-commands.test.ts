@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { shardId } from '../../../../../src/base/ids.ts'
 import { LARGE_BYTES } from '../../../../../src/flow/work-class.ts'
 import type { CommandCall } from '../../../../../src/server/common/calls/calls.ts'
@@ -23,9 +23,9 @@ describe('large commands under any sequence of events', () => {
     { weight: 1, arbitrary: fc.record({ kind: fc.constant('pass'), ms: fc.nat(60) }) },
   )
 
-  it('end once each, and those of one operation in their order of arrival', () => {
+  it('end once each, and those of one operation in their order of arrival', async () => {
     let delayed = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const time = manualTime()
         const backlog = new CommitBacklog()
