@@ -6,24 +6,7 @@
 import { RingKvError } from './errors.ts'
 import { RELEASE, softwareOf } from './release.ts'
 
-export const FEATURES = {
-  /** Contexts that vouch only for a value that their holder knows. */
-  pairedContexts: 15,
-  /** Refusing a dropped user's certificates for the next user of that name. */
-  droppedUsers: 15,
-  /** Key order as the default of a gRPC scan with a bound or a limit. */
-  orderedByDefault: 15,
-  /** Receipts of offline edits. */
-  offlineReceipts: 15,
-  /** Recovering the transactions of a failed node without a delay. */
-  namedCoordinators: 15,
-  /** Large pops that wait for the memory of their responses. */
-  popSizes: 15,
-  /** Refusing to report another user's write as aborted. */
-  otherSenders: 15,
-  /** Keeping an unknown outcome without the later ones of its client. */
-  keptOutcomes: 15,
-}
+export const FEATURES = {}
 
 type Feature = keyof typeof FEATURES
 

@@ -171,7 +171,7 @@ export interface PrepareRecord extends RequestFacts {
   readonly id: OperationId
   /** Start of the transaction's first attempt. The older (smaller) age wins in wait-die. */
   readonly age: Timestamp
-  /** It only decides when recovery starts. Absent without the feature `namedCoordinators`. */
+  /** It only decides when recovery starts. Absent before cluster version 15. */
   readonly coordinator?: CoordinatorId | undefined
   readonly participants: readonly Participant[]
   /** Which branch of a one-shot transaction this is; true for other transactions. */

@@ -253,13 +253,7 @@ class RingKv(contextlib.AbstractContextManager["RingKv"]):
         part: Json = {}
         while "count" not in part or "cursor" in part:
             target = self._target("count", **selection, partial=True, cursor=part.get("cursor"))
-            try:
-                part = self._fetch(target)
-            except RingKvError as error:
-                # During a rolling upgrade, a node of release 0.15 counts in one request.
-                if '"partial" is not known' not in str(error):
-                    raise
-                part = self._fetch(self._target("count", **selection))
+            part = self._fetch(target)
         return int(part["count"])
 
     def history(self, key: Key, *, limit: int | None = None, at: int | None = None) -> History:

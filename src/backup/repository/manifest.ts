@@ -4,7 +4,6 @@
  */
 import { z } from 'zod'
 import { FIELD_TYPES, type CollectionSpec } from '../../model/collections.ts'
-import { FEATURES } from '../../base/features.ts'
 import { keyspaceId, type Key } from '../../base/ids.ts'
 import { companionOf } from '../../model/receipts.ts'
 import { RowTally, type RowTotals } from '../../versions/row-block.ts'
@@ -112,9 +111,12 @@ export type RowSet = z.infer<typeof ROW_SET>
 export type Keyspace = z.infer<typeof KEYSPACE>
 export type ClusterState = z.infer<typeof CLUSTER_STATE>
 
+/** The first cluster version that has receipts of offline edits. */
+export const RECEIPTS_SINCE = 15
+
 /** The ids under which a cluster of this version has the rows of a keyspace, and its receipts. */
 export function withCompanion(keyspace: number, clusterVersion = 0): number[] {
-  const hasReceipts = clusterVersion >= FEATURES.offlineReceipts
+  const hasReceipts = clusterVersion >= RECEIPTS_SINCE
   return hasReceipts ? [keyspace, companionOf(keyspaceId(keyspace))] : [keyspace]
 }
 

@@ -1,8 +1,7 @@
 /** Finds what prevents a planned restore, and what the operator should know before it starts. */
-import { FEATURES } from '../../base/features.ts'
 import type { ClusterFacts } from '../../client/api/admin/backup-client.ts'
 import { describeTime } from '../../versions/describe.ts'
-import { storedBytesOf } from '../repository/manifest.ts'
+import { RECEIPTS_SINCE, storedBytesOf } from '../repository/manifest.ts'
 import type { Import } from './imports.ts'
 import { filesOfSource } from './moment.ts'
 import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan-types.ts'
@@ -38,11 +37,10 @@ export function obstaclesOf(
   }
   if (keyspaces.length === 0)
     obstacles.push('the repository has no keyspace at this moment; choose an earlier one with --at')
-  const since = FEATURES.offlineReceipts
   const hasReceipts = keyspaces.some(({ source }) => filesOfSource(source.receipts).length > 0)
-  if (hasReceipts && facts.clusterVersion < since) {
+  if (hasReceipts && facts.clusterVersion < RECEIPTS_SINCE) {
     obstacles.push(
-      `the backup has receipts of offline edits, which need cluster version ${since}; upgrade the cluster first`,
+      `the backup has receipts of offline edits, which need cluster version ${RECEIPTS_SINCE}; upgrade the cluster first`,
     )
   }
   // The stored size is a lower bound: superseded versions aside, the nodes compress no better.

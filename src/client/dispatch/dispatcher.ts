@@ -11,7 +11,6 @@
 import { assert } from '../../base/assert.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { rejectionError, RingKvError, type ErrorCode } from '../../base/errors.ts'
-import { FEATURES } from '../../base/features.ts'
 import { keyBytes, keyOfBytes } from '../../base/ids.ts'
 import { OperationIds, type Keep, type SentId } from '../../base/operation-ids.ts'
 import type { Random } from '../../base/random.ts'
@@ -597,7 +596,7 @@ export class Dispatcher implements CallOwner {
   private keepOf(id: SentId, keys: readonly OperationKey[]): Keep {
     return (done) => {
       const [first] = keys
-      if (first === undefined || this.routes.clusterVersion < FEATURES.keptOutcomes) {
+      if (first === undefined) {
         done(false)
         return
       }

@@ -5,7 +5,6 @@
 import { keyOfBytes, keyString } from '../../base/ids.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { peekContext } from '../../versions/context.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import { isDocument, rootOf, type JsonData } from './documents.ts'
 import {
@@ -122,10 +121,9 @@ export function decodeWritten(written: WireWritten): WriteResult {
   const value = decodeValue(written.value)
   if (!written.context?.length) return { outcome, timestamp, value }
   const context = new Uint8Array(written.context)
-  if (value === undefined) return { outcome, timestamp, value, context }
-  // A node of the previous release returns the context of the value as the only one.
-  const ofValue = written.valueContext?.length ? new Uint8Array(written.valueContext) : context
-  if (peekContext(ofValue)?.isUnseen) return { outcome, timestamp, value, context }
+  if (value === undefined || !written.valueContext?.length)
+    return { outcome, timestamp, value, context }
+  const ofValue = new Uint8Array(written.valueContext)
   return { outcome, timestamp, value, context, stored: { value, context: ofValue } }
 }
 

@@ -337,4 +337,4 @@ export interface Batch {
  * The newest version of the rules by which commands are evaluated (migrations/shard-entries.ts).
  * An entry with a newer version stops the node with upgrade instructions.
  */
-export const EVALUATION_VERSION = 11
+export const EVALUATION_VERSION = 12

@@ -149,7 +149,7 @@ export type Read =
       readonly sizesOnly?: true
       /**
        * With `sizesOnly` and one key: the row has only an estimate of the bytes that this pop
-       * would take, or of a list that it would have to load. Needs the feature `popSizes`.
+       * would take, or of a list that it would have to load.
        */
       readonly pop?: { readonly back: boolean; readonly count: number }
     }
@@ -198,7 +198,7 @@ export type Read =
   | {
       /**
        * Checks that none of these operations is prepared or has taken effect in this shard. It is
-       * rejected with `PERMISSION_DENIED` otherwise. Needs the feature `otherSenders`.
+       * rejected with `PERMISSION_DENIED` otherwise.
        */
       readonly kind: 'unused-ids'
       readonly ids: readonly OperationId[]

@@ -15,7 +15,7 @@ export const BEFORE = releaseAt(RELEASE.supported.newest - 1)
 
 /**
  * The current release, with the large-value threshold lowered to `largeBytes`.
- * @param hasOutlines false = head rows hold bare pointers, as at the previous cluster version
+ * @param hasOutlines false = head rows hold bare pointers, as at cluster version 14
  */
 export function withLargeFrom(largeBytes: number, hasOutlines = true): Release {
   return releaseOf([...BEFORE.versions, { ...RELEASE.versions.at(-1)!, largeBytes, hasOutlines }])

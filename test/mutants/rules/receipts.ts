@@ -97,7 +97,7 @@ export const RECEIPTS_GROUP: MutantGroup = {
       name: 'receipts-not-backed-up',
       rule: 'a backup has the receipts of its keyspaces',
       where: 'src/backup/repository/manifest.ts',
-      find: 'clusterVersion >= FEATURES.offlineReceipts',
+      find: 'clusterVersion >= RECEIPTS_SINCE',
       put: 'clusterVersion < 0',
       caughtBy: { tests: [BACKUP] },
     },

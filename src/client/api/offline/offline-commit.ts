@@ -7,7 +7,6 @@
  * 4. Settle the edits that were sent.
  */
 import { hasCode, RingKvError } from '../../../base/errors.ts'
-import { hasFeature, requireFeature } from '../../../base/features.ts'
 import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { formatPatch, PATCH_STEPS_MAX } from '../../../versions/json/patch-steps.ts'
@@ -23,7 +22,7 @@ import { transactOnce, type OneShotResult } from '../transactions/transact-once.
 import { pauseBeforeRetry, starvedOr } from '../transactions/transaction-retries.ts'
 import { forUpdate, merged } from '../transactions/wanted-keys.ts'
 import type { AnyOperation } from '../writes/operations.ts'
-import { beginSnapshot, read, type Call } from './offline-fetch.ts'
+import { beginSnapshot, type Call } from './offline-fetch.ts'
 import {
   idOf,
   isOverwrite,
@@ -120,7 +119,6 @@ export class OfflineCommit {
     const examinedAt = await this.settleDoubts(doubtsAll)
     const states = [...this.open.values()]
     if (states.length === 0) return true
-    if (!hasReceipts(this.call)) await requireReceipts(this.call)
     const documents = states.filter(({ local }) => local.value?.type === 'json')
     const storedRules = await readStoredRules(this.call, documents)
     const ruled = documents.map((state, at) => {
@@ -296,19 +294,4 @@ function rangesOf({ log }: KeyState): wire.EditRange.$Properties[] {
   for (const { writer, sequence } of log)
     ranges.set(writer, { first: ranges.get(writer)?.first ?? sequence, last: sequence })
   return [...ranges].map(([writer, range]) => ({ writer: Buffer.from(writer, 'hex'), ...range }))
-}
-
-function hasReceipts({ core }: Call): boolean {
-  const clusterVersion = { number: core.dispatcher.routes.clusterVersion }
-  return hasFeature({ clusterVersion }, 'offlineReceipts')
-}
-
-/** Asks a node, since the routes may lag. One without receipts would ignore the edits' ids. */
-async function requireReceipts(call: Call): Promise<void> {
-  const number = await read(call, { begin: {} }, undefined, ({ begin }) => begin!.clusterVersion!)
-  requireFeature(
-    { clusterVersion: { number } },
-    'offlineReceipts',
-    'the commit of an offline session',
-  )
 }

@@ -494,7 +494,6 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * @throws `RECEIPT_EXPIRED` if the store can no longer tell whether it has an edit; nothing is
    *   written. `details.keys` lists such keys. Call `takeTheirs`, or `redo` with `force`.
    * @throws `INVALID_ARGUMENT` if the session has neither fetched nor edited one of `keys`.
-   * @throws `UNIMPLEMENTED` below cluster version 15.
    */
   async commit(kv: Client, options: OfflineCommitOptions = {}): Promise<readonly OfflineResult[]> {
     COMMIT_KEYS.require(options)

@@ -33,7 +33,7 @@ export interface KeyVersion<V = Value> {
   readonly author: string
   /** Expiry time, in microseconds since 1970; 0 means never. */
   readonly expiry: number
-  /** The version's vector clock. During a rolling upgrade it may be absent. */
+  /** The version's vector clock. */
   readonly clock?: VectorClock
 }
 

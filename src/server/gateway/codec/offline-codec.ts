@@ -1,7 +1,6 @@
 /** Decodes what makes a put or delete the result of offline edits. */
 import { MalformedBytes } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { requireFeature, type Versioned } from '../../../base/features.ts'
 import { keyText } from '../../../base/ids.ts'
 import { WRITER_BYTES } from '../../../model/receipts.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -22,17 +21,12 @@ import type { Value } from '../../../versions/value.ts'
 const RECEIPT_BYTES_MAX = 64 << 20
 const RECEIPT_BYTES = 512
 
-export interface VersionedContext extends RequestContext {
-  readonly view: Versioned
-}
-
-/** @throws RingKvError UNIMPLEMENTED, INVALID_ARGUMENT */
+/** @throws RingKvError INVALID_ARGUMENT */
 export function withOffline<Write extends OperationOf<'put' | 'delete'>>(
-  { view, limits }: VersionedContext,
+  { limits }: RequestContext,
   write: Write,
   request: wire.OfflineWrite.$Properties,
 ): Write {
-  requireFeature(view, 'offlineReceipts', 'the commit of an offline session')
   if (write.ownDots.length > 0) throw invalid('an offline write cannot have own dots')
   const date = request.date ?? 0
   if (date === 0) throw invalid('an offline write needs a date')

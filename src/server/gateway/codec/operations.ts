@@ -2,17 +2,17 @@
  * The decoding table of single-key operations, alone or inside a transaction. Every kind of
  * `wire.Operation` must be in `WRITES` or in `READS`.
  */
+import type { RequestContext } from '../../../net/wire/request-context.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import type { ListBounds } from '../../../versions/list-access.ts'
 import { decodePatch } from './document-codec.ts'
 import { decodeBounds, decodePop, LENGTH_ONLY } from './list-codec.ts'
-import type { VersionedContext } from './offline-codec.ts'
 import { type ReadKind, type WriteKind } from '../../../net/wire/operation-table.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { decodeDelete, decodeIncrement, decodeListEdit, decodePut } from './write-codec.ts'
 
 type Body<Kind extends ReadKind | WriteKind> = NonNullable<wire.Operation[Kind]>
-type DecodeWrite<Request> = (context: VersionedContext, request: Request) => WriteOperation
+type DecodeWrite<Request> = (context: RequestContext, request: Request) => WriteOperation
 
 export const WRITES = {
   put: decodePut,

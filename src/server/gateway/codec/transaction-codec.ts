@@ -13,7 +13,6 @@ import { listRange, type ListBounds } from '../../../versions/list-access.ts'
 import { listOf } from '../../../versions/types/list-chunks.ts'
 import { isOrdered, valueBytes } from '../../../versions/value-codec.ts'
 import { encodeListRange } from './list-codec.ts'
-import type { VersionedContext } from './offline-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import { type ReadKind, type WriteKind } from '../../../net/wire/operation-table.ts'
 import { encodeRow } from './read-codec.ts'
@@ -59,7 +58,7 @@ type Relation = '=' | '!=' | '<' | '>'
 
 /** @throws RingKvError TXN_TOO_LARGE, and whatever a single operation's decoding throws */
 export function decodeTransact(
-  context: VersionedContext,
+  context: RequestContext,
   request: wire.TransactRequest.$Properties,
 ): OneShot {
   const compares = request.compare ?? []
@@ -85,7 +84,7 @@ export function decodeTransact(
  * operations do
  */
 export function decodeCommit(
-  context: VersionedContext,
+  context: RequestContext,
   request: wire.CommitRequest.$Properties,
 ): CommitSet {
   const reads = request.reads ?? []
@@ -144,7 +143,7 @@ export function decodeResolveKeys(
 }
 
 function decodeOperation(
-  context: VersionedContext,
+  context: RequestContext,
   operation: wire.Operation.$Properties,
 ): TransactOperation {
   const kind = operation.kind ?? kindOf(operation)
@@ -157,7 +156,7 @@ function decodeOperation(
 }
 
 function decodeWrite(
-  context: VersionedContext,
+  context: RequestContext,
   operation: wire.Operation.$Properties,
 ): WriteOperation {
   const kind = operation.kind ?? kindOf(operation)
@@ -170,7 +169,7 @@ function decodeWrite(
   )
 }
 
-function decodeCompare(context: VersionedContext, compare: wire.Compare.$Properties): Compare {
+function decodeCompare(context: RequestContext, compare: wire.Compare.$Properties): Compare {
   const keyspace = keyspaceOf(context, compare.keyspace).id
   const key = keyOf(context, compare.key)
   const { exists, value, timestamp: at } = compare
@@ -222,7 +221,7 @@ function decodeReadKey(context: RequestContext, read: wire.ReadKey.$Properties):
   }
 }
 
-function decodeReadRange(context: VersionedContext, range: wire.ReadRange.$Properties): RangeCheck {
+function decodeReadRange(context: RequestContext, range: wire.ReadRange.$Properties): RangeCheck {
   const keyspace = keyspaceOf(context, range.keyspace)
   const partition = keyOf(context, range.partitionOf)
   const rows = range.rows ?? []

@@ -5,6 +5,7 @@
  */
 import { invalid } from '../../../base/errors.ts'
 import { timestamp, type OperationId } from '../../../base/ids.ts'
+import type { RequestContext } from '../../../net/wire/request-context.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import type { WriteResult } from '../../../txn/types.ts'
 import type { ListEdit } from '../../../versions/edit.ts'
@@ -14,7 +15,7 @@ import { valueBytes } from '../../../versions/value-codec.ts'
 import { encodeOutcome } from '../../../net/wire/conflict-codec.ts'
 import { withStoredRules } from '../../common/cluster/stored-rules.ts'
 import { decodeEditTimes, decodeRules, decodeValueOf } from './document-codec.ts'
-import { withOffline, type VersionedContext } from './offline-codec.ts'
+import { withOffline } from './offline-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import { decodePolicy } from '../../../net/wire/policy-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
@@ -39,7 +40,7 @@ const OWN_DOTS_MAX = 1024
 
 /** @throws RingKvError */
 export function decodePut(
-  context: VersionedContext,
+  context: RequestContext,
   request: wire.PutRequest.$Properties,
 ): WriteOperation {
   const { id: keyspace, collections } = keyspaceOf(context, request.keyspace)
@@ -91,7 +92,7 @@ function withTtl(put: Put, ttlMicros: number): Put {
 
 /** @throws RingKvError */
 export function decodeDelete(
-  context: VersionedContext,
+  context: RequestContext,
   request: wire.DeleteRequest.$Properties,
 ): WriteOperation {
   const write = {
@@ -107,7 +108,7 @@ export function decodeDelete(
 
 /** @throws RingKvError */
 export function decodeIncrement(
-  context: VersionedContext,
+  context: RequestContext,
   request: wire.IncrementRequest.$Properties,
 ): WriteOperation {
   const increment = {
@@ -122,7 +123,7 @@ export function decodeIncrement(
 
 /** @throws RingKvError */
 export function decodeListEdit(
-  context: VersionedContext,
+  context: RequestContext,
   op: ListEdit['op'],
   request: wire.ListRequest.$Properties,
 ): WriteOperation {

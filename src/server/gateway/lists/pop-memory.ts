@@ -4,7 +4,6 @@
  * leader how much the pop would take, and charges that to the request.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { timestamp } from '../../../base/ids.ts'
 import type { Refusal } from '../../../flow/limits.ts'
 import { currentScope } from '../../../flow/request-scope.ts'
@@ -21,9 +20,9 @@ export function awaitPopMemory(
   deadlineMs: number,
   done: (refusal?: Refusal) => void,
 ): void {
-  const { limits, view } = context.cluster
+  const { limits } = context.cluster
   const account = currentScope()?.account
-  const isMeasured = limits.valueBytes > UNMEASURED_BYTES_MAX && hasFeature(view, 'popSizes')
+  const isMeasured = limits.valueBytes > UNMEASURED_BYTES_MAX
   const pops = isMeasured ? operations.filter((operation) => operation.op === 'pop') : []
   if (account === undefined || pops.length === 0) {
     done()

@@ -3,7 +3,6 @@
  * request and choose its read timestamp.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import {
@@ -98,9 +97,7 @@ export class GatewayReads {
   scan(from: Requester, request: wire.Request, body: wire.ScanRequest.$Properties): void {
     const { context } = this
     // The SDK chooses the order itself, and its limit is only the size of a page.
-    const hasDefaultOrder =
-      from.client === '' && hasFeature(context.cluster.view, 'orderedByDefault')
-    const ordered = hasDefaultOrder ? withDefaultOrder(body) : body
+    const ordered = from.client === '' ? withDefaultOrder(body) : body
     const page = decodeScan(context.cluster, ordered, context.options.clusterId)
     const isKeyOrder = page.cursorScope !== undefined
     context.checkReadTime(page.at)

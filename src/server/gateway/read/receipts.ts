@@ -1,6 +1,5 @@
 /** Reads the receipts of offline edits, which are rows of a companion keyspace. */
 import { invalid } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
 import { timestamp } from '../../../base/ids.ts'
 import { companionOf, receiptKey } from '../../../model/receipts.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -21,7 +20,6 @@ export function readReceipts(
   body: wire.ReceiptsRequest.$Properties,
 ): void {
   const { cluster } = context
-  requireFeature(cluster.view, 'offlineReceipts', 'a read of receipts')
   const keyspace = companionOf(keyspaceOf(cluster, body.keyspace).id)
   const ids = body.ids ?? []
   if (ids.length > BATCH_MAX)

@@ -5,7 +5,6 @@
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import type { HybridClock } from '../../../base/hybrid-clock.ts'
 import {
   keyBytes,
@@ -242,9 +241,7 @@ export class GatewayContext {
     deadlineMs: number,
     done: (isKept: boolean) => void,
   ): void {
-    const shards = hasFeature(this.cluster.view, 'keptOutcomes')
-      ? participantsOf(this.shards, tokens)
-      : []
+    const shards = participantsOf(this.shards, tokens)
     let [open, isKept] = [shards.length, true]
     if (open === 0) done(false)
     for (const { token } of shards) {

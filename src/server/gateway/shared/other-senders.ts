@@ -4,7 +4,6 @@
  * users. That is a read, so it cannot fence their operations.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { timestamp, type OperationId, type Token } from '../../../base/ids.ts'
 import { boundId } from '../access/bound-ids.ts'
 import type { GatewayContext } from './context.ts'
@@ -26,7 +25,7 @@ export function checkOtherSenders(
   done: (error?: RingKvError) => void,
 ): void {
   const isBound = own.client !== sent.client
-  const ids = (isBound && hasFeature(view, 'otherSenders') ? options.access.userNames() : [])
+  const ids = (isBound ? options.access.userNames() : [])
     .map((user) => boundId(sent, user, view.clusterVersion.idBinding))
     .filter(({ client }) => client !== own.client)
   if (ids.length === 0) {

@@ -3,7 +3,6 @@
  * hands them to the coordinator and converts its outcome to the client's response.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { withFacts, type Plan } from '../../../txn/types.ts'
 import { isOtherRequest } from '../shared/request-hash.ts'
 import { isSingleShard, type ShardFragment } from '../shared/shard-fragments.ts'
@@ -43,8 +42,7 @@ export function commitTwoPhase(call: TransactionCall, plan: MultiShardPlan): voi
   const { succeeded } = plan
   const digest = planOf(writeIdentity, plan)
   const { self: node, bootCounter } = context.options
-  const isNamed = hasFeature(context.cluster.view, 'namedCoordinators')
-  const coordinator = isNamed ? { node, bootCounter } : undefined
+  const coordinator = { node, bootCounter }
   const prepares = fragments.map(
     ({ participant, tokens, reads, ranges, writes }): ParticipantPrepare => ({
       participant,

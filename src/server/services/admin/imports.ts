@@ -3,7 +3,6 @@
  * by src/server/backup/.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
 import { keyspaceId, TOKEN_END } from '../../../base/ids.ts'
 import { isRecord } from '../../../base/is-record.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -114,9 +113,6 @@ export async function publishImports(
 export async function importAccess(node: Node, request: wire.ImportAccessRequest): Promise<object> {
   rulesOf(node)
   const { users, roles, dropped } = parseObject(request.accessJson)
-  // Only a cluster that has recorded drops has users with `certificatesFrom`.
-  if (dropped !== undefined)
-    requireFeature(node.cluster.view, 'droppedUsers', 'restoring these users')
   // `changeRules` validates the change.
   const change = { kind: 'import', users, roles, dropped } as AccessChange
   await changeRules(node, change, callerOf(request)?.user)

@@ -3,7 +3,6 @@
  * waits briefly until this node enforces the change; other nodes follow within seconds.
  */
 import { closestMatch } from 'leven'
-import { hasFeature } from '../../../base/features.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
 import type { Identity } from '../../../net/grpc/caller.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -73,8 +72,7 @@ export async function addUser(node: Node, request: wire.AddUserRequest): Promise
 /** @throws RingKvError NOT_FOUND, CONFLICT for the last user with the root role */
 export async function dropUser(node: Node, request: wire.DropUserRequest): Promise<object> {
   const { name } = request
-  const time = hasFeature(node.cluster.view, 'droppedUsers') && { at: node.clock.peek() }
-  await change(node, request, { kind: 'drop-user', name, ...time })
+  await change(node, request, { kind: 'drop-user', name, at: node.clock.peek() })
   return {}
 }
 

@@ -1,6 +1,5 @@
 /** Serves `ExportRows`: reads pages from consecutive shards until the response is full. */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { keyspaceId, timestamp, TOKEN_END, type Key } from '../../../base/ids.ts'
 import { companionOf, isCompanion, ownerOf } from '../../../model/receipts.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -36,7 +35,7 @@ export async function exportRows(
   const query = `${keyspace} ${start} ${end} ${after} ${at}`
   const read = { kind: 'export', keyspace, at, after, liveAt: at, end } as const
   const mayMissReceipts = !request.knowsReceipts && !isCompanion(keyspace) && cursor.length === 0
-  if (mayMissReceipts && hasFeature(view, 'offlineReceipts')) {
+  if (mayMissReceipts) {
     const receipts = { ...read, keyspace: companionOf(keyspace), maxBytes: 1 }
     for (let from = startOf(start); from.token < end;) {
       const { block, next } = await calls.read({ ...receipts, from })

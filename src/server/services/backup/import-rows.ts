@@ -2,7 +2,6 @@
  * Serves `ImportRows`: validates a block, groups its rows by shard, and proposes them in parallel.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
 import { keyspaceId, token, type Token } from '../../../base/ids.ts'
 import { isCompanion, ownerOf } from '../../../model/receipts.ts'
 import { tokenOf } from '../../../model/token.ts'
@@ -35,7 +34,6 @@ const COMMAND_ROWS = 2048
  */
 export function hiddenKeyspace(view: ClusterView, id: number): HiddenKeyspace {
   const owner = ownerOf(keyspaceId(id))
-  if (owner !== id) requireFeature(view, 'offlineReceipts', 'a backup with receipts')
   const keyspace = view.keyspace(owner)
   if (keyspace?.hidden !== undefined) return { ...keyspace, id } as HiddenKeyspace
   if (keyspace === undefined && !view.isDropped(owner)) throw notInMap(id)

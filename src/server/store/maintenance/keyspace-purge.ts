@@ -8,7 +8,6 @@
  * later. A keyspace that a backup still has to read is kept until the backup's protected timestamp
  * has passed the drop or has lapsed.
  */
-import { hasFeature } from '../../../base/features.ts'
 import { keyspaceId, type KeyspaceId } from '../../../base/ids.ts'
 import { ownerOf } from '../../../model/receipts.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
@@ -51,7 +50,6 @@ export class KeyspacePurge {
     for (const keyspace of machine.keyspaces()) {
       if (this.isPurgeable(ownerOf(keyspace))) return ownerOf(keyspace)
     }
-    if (!hasFeature(this.view, 'pairedContexts')) return undefined
     return [...machine.conflictsDue.keys()].find((keyspace) => this.isPurgeable(keyspace))
   }
 
