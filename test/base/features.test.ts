@@ -11,14 +11,19 @@ describe('the feature table', () => {
   })
 
   it('enables a feature from its version, and names both versions below it', () => {
-    assert.deepEqual(
-      [14, 15, 16].map((number) => hasFeature(at(number), 'offlineReceipts')),
-      [false, true, true],
-    )
-    requireFeature(at(15), 'offlineReceipts')
-    assert.throws(() => requireFeature(at(14), 'offlineReceipts', 'a read of receipts'), {
-      code: 'UNIMPLEMENTED',
-      message: /^a read of receipts requires cluster version 15, but the cluster is at version 14/,
-    })
+    for (const [name, since] of Object.entries(FEATURES)) {
+      const around = [since - 1, since, since + 1]
+      assert.deepEqual(
+        around.map((number) => hasFeature(at(number), name as never)),
+        [false, true, true],
+      )
+      requireFeature(at(since), name as never)
+      assert.throws(() => requireFeature(at(since - 1), name as never, 'a call'), {
+        code: 'UNIMPLEMENTED',
+        message: new RegExp(
+          `^a call requires cluster version ${since}, .* at version ${since - 1}:`,
+        ),
+      })
+    }
   })
 })

@@ -41,7 +41,7 @@ describe('diagnostics with calls that fail', () => {
   ] as const) {
     it(`say that a cluster at version ${version} is too old, and collect no bundle`, async () => {
       const admin = answering(responses, 'UNIMPLEMENTED')
-      const text = `the cluster is too old for RingKV ${VERSION}: it is at version ${version}, and needs 14`
+      const text = `the cluster is too old for RingKV ${VERSION}: it is at version ${version}, and needs 15`
       assert.deepEqual(await verdictOn(admin), ['unavailable', `too-old: ${text}`])
       const { error, files } = await bundleOf(admin)
       assert.deepEqual([error?.message, files], [text, []])
@@ -59,7 +59,7 @@ describe('diagnostics with calls that fail', () => {
     const responses = {
       Status: { ...STATUS, problems: [{ kind: 'replicas-differ', node: 2 }] },
       ListShards: { shards: SHARDS },
-      ShowVersion: { version: 14 },
+      ShowVersion: { version: 15 },
       ListBackups: { backups: [] },
       ListImports: { imports: [] },
     }

@@ -16,7 +16,7 @@ import { kvdProgram } from '../e2e/harness/program.ts'
 import { Cluster, tlsFlags } from '../e2e/harness/real-cluster.ts'
 import { CertificateSandbox } from '../security/support.ts'
 
-const COMMITS = { '0.13.0': 'e8f82c29', '0.15.0': 'b6a426b5' }
+const RELEASE_0_13 = 'e8f82c29'
 
 /** The hash of each file below the directory, by name. */
 function filesOf(directory: string): Record<string, string> {
@@ -32,7 +32,7 @@ function filesOf(directory: string): Record<string, string> {
 
 async function assertRefused(node: Child): Promise<void> {
   assert.equal((await node.exit()).code, FATAL_EXIT_CODES['version-refused'], node.stderr)
-  assert.match(node.stderr, /older release.*finalize with 0.14 or 0.15, or stop all nodes/)
+  assert.match(node.stderr, /older release.*finalize with 0.16, or stop all nodes/)
 }
 
 describe('a cluster below the oldest served version', function () {
@@ -43,7 +43,7 @@ describe('a cluster below the oldest served version', function () {
   })
 
   it('refuses this release beside secure nodes of 0.13, and migrates once all were stopped', async function () {
-    const older = olderBuild(COMMITS['0.13.0']) ?? this.skip()
+    const older = olderBuild(RELEASE_0_13) ?? this.skip()
     const sandbox = new CertificateSandbox()
     cleanups.push(() => sandbox.remove())
     const tls = await issueCertificates(sandbox, Date.now())
@@ -79,8 +79,8 @@ describe('a cluster below the oldest served version', function () {
     })
   })
 
-  it('refuses this release beside nodes of 0.15 until they have finalized', async function () {
-    const older = olderBuild(COMMITS['0.15.0']) ?? this.skip()
+  it('refuses this release beside nodes of the previous one until they have finalized', async function () {
+    const older = olderBuild() ?? this.skip()
     const directory = mkdtempSync(join(tmpdir(), 'ringkv-migration-'))
     const nodes: Child[] = []
     cleanups.push(
@@ -101,7 +101,7 @@ describe('a cluster below the oldest served version', function () {
         return (await new Child(older.kvctl, [...args, '--endpoints', address]).exit()).code === 0
       })
     for (const node of [1, 2]) start(older.kvd, node)
-    await succeeds(addresses[0]!, 'put', 'key', 'at the held version 1')
+    await succeeds(addresses[0]!, 'put', 'key', 'at a held version')
     const data = join(directory, 'node-3')
     const before = filesOf(data)
     await assertRefused(start(kvdProgram(), 3))

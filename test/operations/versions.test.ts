@@ -105,7 +105,13 @@ describe('an upgrade from the previous release', function () {
     assert.equal((await kvctl(kvctlProgram(), 'cluster', 'finalize', '--hold')).code, 0)
     await install(second, kvdProgram())
     await putLarge()
+    // The previous release finds tables and blobs of this one's engine, and a log to replay.
+    await install(second, kvdProgram())
+    await putLarge()
+    await second.kill()
     await install(second, older.kvd)
+    const { code, output: check } = await kvctl(older.kvctl, 'shard', 'check', '1')
+    assert.equal(code, 0, check)
     await install(second, kvdProgram())
     await install(third, kvdProgram())
 

@@ -3,13 +3,13 @@
  * command line is only a label, which names a directory on the hosts. What a package or such a
  * directory contains is read from its manifest.
  */
-import type { ClusterVersion } from '../../base/release.ts'
+import { RELEASE, type ClusterVersion } from '../../base/release.ts'
 import { VERSION } from '../../base/version.ts'
 import type { Build } from './manifest.ts'
 import { PlanError } from './plan-error.ts'
 
-/** The last release that serves every earlier cluster version. */
-const LAST_SERVING_ALL = '0.15.0'
+/** The last release that serves every earlier cluster version, and the version that it reaches. */
+const LAST_SERVING_ALL = { software: '0.15.0', number: 14 }
 
 export type ReachedVersion = Pick<ClusterVersion, 'number' | 'software'>
 
@@ -78,10 +78,17 @@ export function checkVersions(change: VersionChange): void {
     throw new PlanError(
       `the cluster is at version ${newest.number}, and RingKV ${build.release} runs beside other ` +
         `releases only from version ${build.oldest} on; nothing was changed. Either\n` +
-        `- first upgrade to ${LAST_SERVING_ALL} with --finalize, while the cluster serves; or\n` +
+        `- first upgrade to ${stepsOf(newest.number, build.oldest)} with --finalize, while the cluster serves; or\n` +
         `- run "ringkv-deploy upgrade ${label} --stop-all", which stops the whole cluster and has no rollback`,
     )
   }
+}
+
+/** The releases whose rolling upgrades lead from one cluster version to another. */
+function stepsOf(from: number, to: number): string {
+  const { software, number } = LAST_SERVING_ALL
+  const later = RELEASE.versions.slice(Math.max(from, number), to).map((row) => row.software)
+  return (from < number ? [software, ...later] : later).join(' and then to ')
 }
 
 /** A release without the suffix of a modified build. */

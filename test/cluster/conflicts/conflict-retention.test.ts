@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { RELEASE } from '../../../src/base/release.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
-import { releaseAt } from '../rig/releases.ts'
+import { servedWithRulesOf } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 import { splitShard } from '../rig/split-shard.ts'
@@ -191,7 +191,7 @@ describe('a record in the conflict log', () => {
   })
 
   it('from cluster version 14 is hidden at once, and deleted after the upgrade', async () => {
-    await start(releaseAt(14))
+    await start(servedWithRulesOf(14))
     await reject('old', SECRET)
     await run(kv.put('lives', 'a'))
     await reject('lives', 'kept')

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
 import type { PutOptions } from '../../../src/client/index.ts'
-import { releaseAt } from '../rig/releases.ts'
+import { servedWithRulesOf } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -20,7 +20,7 @@ describe('a merged put', () => {
   const entryOf = async (key: string) => (await run(kv.get<unknown>(key)))!
 
   async function start(version?: number): Promise<void> {
-    const release = version === undefined ? {} : { release: releaseAt(version) }
+    const release = version === undefined ? {} : { release: servedWithRulesOf(version) }
     cluster = await RigCluster.started({ nodes: 3, seed: 15, ...release })
     kv = await new RigSdk(cluster).connect('ada')
     keys = [...keysOfShards(cluster).values()]
@@ -139,15 +139,11 @@ describe('a merged put', () => {
     })
   })
 
-  it('follows the older rules at cluster version 14, but the SDK orders its rules', async () => {
+  it('follows the older rules in entries of cluster version 14', async () => {
     await start(14)
     const context = await stale('price', 10n, 11n, [{}, { ttlMs }])
     await run(kv.put('price', 12n, { context }))
     const { value, expiry } = await entryOf('price')
     assert.deepEqual([value, expiry], [13n, 0])
-    const merge = { '/*': 'lww', '/votes': 'counter' } as const
-    const seen = await stale('poll', { votes: 0 }, { votes: 1 })
-    await run(kv.put('poll', { votes: 1 }, { context: seen, merge }))
-    assert.deepEqual((await entryOf('poll')).value, { votes: 2 })
   })
 })

@@ -5,8 +5,6 @@ import type { Value } from '../../../src/client/wire/values.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { createKeyspace, dropKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
 import { runDemo } from '../../../examples/offline-shopping-list.ts'
-import { RELEASE } from '../../../src/base/release.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -17,8 +15,8 @@ let line: Client
 
 const waitFor = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
 
-async function start(nodes = 3, release = RELEASE): Promise<void> {
-  cluster = await RigCluster.started({ nodes, seed: 9, release })
+async function start(nodes = 3): Promise<void> {
+  cluster = await RigCluster.started({ nodes, seed: 9 })
   sdk = new RigSdk(cluster)
   home = await sdk.connect('home')
   line = await sdk.connect('tablet')
@@ -86,18 +84,6 @@ describe('an offline session', () => {
     assert.deepEqual(edits.pending, [])
     assert.deepEqual(await waitFor(edits.commit(line)), [])
     cluster.assertHealthy()
-  })
-
-  it('keeps its edits, and writes nothing, below cluster version 15', async () => {
-    await start(1, releaseAt(14))
-    await waitFor(home.put('n', 1n))
-    const edits = await session('n')
-    edits.increment('n')
-    for (const each of [edits, OfflineSession.import(edits.export())]) {
-      assert.equal((await sdk.errorOf(each.commit(line))).code, 'UNIMPLEMENTED')
-      assert.equal(each.pending.length, 1)
-    }
-    assert.equal(await stored('n'), 1n)
   })
 
   it('commits more keys than one transaction holds, some at a time', async () => {

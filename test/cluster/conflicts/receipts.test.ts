@@ -7,7 +7,6 @@ import { baseFromHistory } from '../../../src/cli/kvctl/keys/seen-writes.ts'
 import type { wire } from '../../../src/net/wire/protobuf.ts'
 import { planRevert } from '../../../src/revert/revert-plan.ts'
 import { RevertWriter } from '../../../src/revert/revert-writer.ts'
-import { releaseAt } from '../rig/releases.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -341,12 +340,5 @@ describe('receipts', () => {
     await run(admin.call('ReleaseHold', { id }))
     await cluster.time.pass(20_000)
     await assert.rejects(receipts(['a'], { at }), { code: 'SNAPSHOT_TOO_OLD' })
-  })
-
-  it('need cluster version 15', async () => {
-    await start({ nodes: 1, release: releaseAt(14) })
-    assert.equal(await resultOf(add('a')), 'UNIMPLEMENTED')
-    await assert.rejects(receipts(['a']), { code: 'UNIMPLEMENTED' })
-    assert.equal(await stored('a'), undefined)
   })
 })

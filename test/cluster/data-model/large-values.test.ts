@@ -4,14 +4,14 @@ import { RELEASE } from '../../../src/base/release.ts'
 import { metaKey, tableBounds, type TABLE } from '../../../src/shard/rows/keys.ts'
 import { hasOutline } from '../../../src/shard/rows/large-rows.ts'
 import type { Row } from '../../../src/storage/engine.ts'
-import { BEFORE } from '../rig/releases.ts'
+import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 
-describe('large values in a cluster that is upgraded', () => {
-  it('get outlines, and rows of their own below 64 KiB, only when every node can read those', async () => {
+describe('large values in a cluster that is migrated from version 14', () => {
+  it('get outlines, and rows of their own below 64 KiB, and the earlier versions stay readable', async () => {
     const cluster = await RigCluster.started({
       nodes: 3,
-      release: BEFORE,
+      release: releaseAt(14),
       settings: { initialShards: 1 },
     })
     const stored = (table: keyof typeof TABLE): Promise<Row[]> =>
@@ -36,9 +36,9 @@ describe('large values in a cluster that is upgraded', () => {
       await cluster.assertEqualReplicas(cluster.shards[0]!)
       return [meta![0]!, outlines.length, (await stored('large')).length]
     }
-    for (const id of [1, 2]) await cluster.install(id, RELEASE)
     assert.deepEqual(await storedAfterPuts('a'), [7, 0, 1])
-    await cluster.install(3, RELEASE)
+    for (const id of [1, 2, 3]) cluster.crash(id)
+    for (const id of [1, 2, 3]) await cluster.install(id, RELEASE)
     assert.deepEqual(await storedAfterPuts('b'), [8, 2, 3])
     for (const [key, value, at] of written)
       assert.equal(await cluster.waitFor(cluster.client(1).get(key, at)), value)

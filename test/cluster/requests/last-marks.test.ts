@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
 import { isOutcomeUnknown, type UnresolvedOperation } from '../../../src/client/wire/errors.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
-import { BEFORE } from '../rig/releases.ts'
 import { keysOfShards, RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import { RigOperator } from '../rig/rig-operator.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -202,14 +201,6 @@ describe('unknown outcomes that never stop', () => {
     }
     const left = await settled()
     assert(left >= ABORTED && left <= OUTCOMES_MAX, `${left} outcomes`)
-  })
-
-  it('hold back the marks before the cluster version that can keep them', async () => {
-    await start({ release: BEFORE })
-    const kv = await sdk.connect('server')
-    const doubts = await abortWrites(kv)
-    assert((await settled()) > OUTCOMES_MAX)
-    assert.equal((await cluster.waitFor(kv.resolve(doubts[0]!))).outcome, 'committed')
   })
 })
 

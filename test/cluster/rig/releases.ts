@@ -1,5 +1,5 @@
 /** Older and newer releases for rig nodes to run in mixed-version tests. */
-import { RELEASE, releaseOf, type Release } from '../../../src/base/release.ts'
+import { OLDEST_SERVED, RELEASE, releaseOf, type Release } from '../../../src/base/release.ts'
 import { EVALUATION_VERSION } from '../../../src/shard/messages/command.ts'
 
 /**
@@ -18,7 +18,17 @@ export const BEFORE = releaseAt(RELEASE.supported.newest - 1)
  * @param hasOutlines false = head rows hold bare pointers, as at cluster version 14
  */
 export function withLargeFrom(largeBytes: number, hasOutlines = true): Release {
-  return releaseOf([...BEFORE.versions, { ...RELEASE.versions.at(-1)!, largeBytes, hasOutlines }])
+  return releaseOf(
+    RELEASE.versions.map((row, at) => {
+      return at + 1 < OLDEST_SERVED ? row : { ...row, largeBytes, hasOutlines }
+    }),
+  )
+}
+
+/** A release that serves clients, but writes the entries and rows of a version that is migrated. */
+export function servedWithRulesOf(version: number): Release {
+  const rules = RELEASE.versions[version - 1]!
+  return releaseOf(releaseAt(OLDEST_SERVED).versions.with(-1, rules))
 }
 
 /** A future release with new evaluation rules. */

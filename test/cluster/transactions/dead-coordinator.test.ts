@@ -1,7 +1,6 @@
 /** The locks of a failed coordinator delay a request no longer than a failover may. */
 import assert from 'node:assert/strict'
 import { hasCode } from '../../../src/base/errors.ts'
-import { BEFORE } from '../rig/releases.ts'
 import type { RigClient } from '../rig/rig-client.ts'
 import { keysOfShards, RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
@@ -95,12 +94,5 @@ describe('the keys of a failed coordinator', () => {
     await cluster.time.pass(2_000)
     assert(locks() > TRANSACTIONS)
     await cluster.time.until(() => locks() === 0, 'the sweep', 3_000)
-  })
-
-  it('are left to the sweep while a node may run the previous release', async () => {
-    const release = BEFORE
-    const { victim, pairs } = await prepared({ nodes: 3, release }, false)
-    cluster.crash(victim.id)
-    assert((await longestWaitMs(victim, pairs)) > 2_000)
   })
 })

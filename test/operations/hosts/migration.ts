@@ -40,7 +40,12 @@ export function migration(story: Story): void {
     await status.exit()
     assert.match(status.stdout, /unavailable\n.*too old.* version 13/)
     const refused = await administrator.expectExit(EXIT_CONFLICT, 'upgrade', VERSION)
-    assertPrinted(refused, 'the cluster is at version 13', '--stop-all')
+    assertPrinted(
+      refused,
+      'the cluster is at version 13',
+      '0.15.0 and then to 0.16.0',
+      '--stop-all',
+    )
     assert.deepEqual(onHosts('MainPID'), before)
     assert.equal(story.hosts.run(1, 'ls -A /opt/ringkv'), `${OLD.version}\ncurrent\n`)
   })

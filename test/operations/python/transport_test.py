@@ -214,16 +214,12 @@ class Requests(unittest.TestCase):
             expiry = int(kv.new_operation()["RingKV-Operation"].split(".")[2])
         self.assertGreater(expiry, (50 + 60) * 1e6)
 
-    def test_a_count_continues_after_each_part_and_on_an_older_node(self):
-        old = problem(400, "INVALID_ARGUMENT", "no", detail='the query: "partial" is not known')
+    def test_a_count_continues_after_each_part(self):
         parts = [(200, OK[1], it) for it in [b'{"count":4,"cursor":"c"}', b'{"count":9}']]
-        for responses in [parts, [parts[0], old, parts[1]]]:
-            respond = mock.Mock(side_effect=responses)
-            with stub(respond) as url:
-                self.assertEqual(RingKv(url).count("a"), 9)
-            paths = [call.args[0].path for call in respond.call_args_list]
-            self.assertIn("partial=true&cursor=c", paths[1])
-            self.assertNotRegex("".join(paths[2:]), "partial|cursor")
+        respond = mock.Mock(side_effect=parts)
+        with stub(respond) as url:
+            self.assertEqual(RingKv(url).count("a"), 9)
+        self.assertIn("partial=true&cursor=c", respond.call_args.args[0].path)
 
 
 class Uploads(unittest.TestCase):

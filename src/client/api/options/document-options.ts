@@ -1,7 +1,6 @@
 /** Patches and merge rules of documents, with their validation and wire encoding. */
 import { invalid } from '../../../base/errors.ts'
 import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
-import { specificFirst } from '../../../model/rule-order.ts'
 import { patchField } from '../../../net/wire/patch-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { DocumentEdit } from '../../../versions/edit.ts'
@@ -92,9 +91,7 @@ export function encodeRules(rules: MergeRules, owner?: string): wire.MergeRule.$
   }
   const pairs = Object.entries<string>(rules)
   parseRules(pairs, owner)
-  // Without the evaluation rule `ordersRules`, a shard applies the first rule that matches.
-  const encoded = pairs.map(([path, rule]) => ({ path, rule }))
-  return owner === undefined ? specificFirst(encoded) : encoded
+  return pairs.map(([path, rule]) => ({ path, rule }))
 }
 
 export function decodeRules(
