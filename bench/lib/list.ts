@@ -15,9 +15,7 @@ export const FOLDERS = {
   comparison: {
     question: 'How does RingKV compare with its peers?',
     benchmarks: {
-      collections: [10, 'rows, memory and time of queries and indexed writes, beside MongoDB'],
       compare: [20, 'throughput and latency beside etcd and Redis, or beside another build'],
-      contention: [3, 'hot keys, long lists, and scans behind deleted keys'],
       disk: [
         10,
         'puts and gets beside etcd, with several times more data than memory and page cache',
@@ -31,7 +29,6 @@ export const FOLDERS = {
         5,
         'latency in network round trips beside etcd, over links with a long delay',
       ],
-      scans: [15, 'engine rows and time of scans by prefix, and the cost of the key index'],
       transfers: [
         5,
         'rate and CPU time of transfers beside etcd: across shards, in a tag, on one shard',
@@ -70,9 +67,8 @@ export const FOLDERS = {
     },
   },
   operations: {
-    question: 'What do failures, changes and monitoring cost a cluster?',
+    question: 'What do failures and changes cost a cluster?',
     benchmarks: {
-      console: [1, 'time until the web console shows 1,000 nodes and 100,000 shards'],
       failover: [4, 'the outage when a node is killed, paused or isolated'],
       grow: [4, 'latency and moved replicas while a cluster grows and shrinks'],
       'large-shard': [
@@ -81,7 +77,6 @@ export const FOLDERS = {
       ],
       rebalance: [4, 'latency before, during and after a fourth node joins under load'],
       retention: [4, 'disk space while history accumulates and is collected'],
-      scrape: [1, 'how long a scrape of the metrics blocks the event loop'],
     },
   },
   counts: {
@@ -89,14 +84,6 @@ export const FOLDERS = {
     benchmarks: {
       counts: [1, 'log entries, messages, log writes and allocated bytes per operation, simulated'],
       'idle-queries': [1, 'log entries for repeated queries of unchanged data, simulated'],
-      'live-queries': [
-        2,
-        'queries and memory of a client with 100 live queries on 100,000 documents',
-      ],
-      'partition-queries': [
-        2,
-        'packets and rows of a query of one partition on 3 and 192 nodes, simulated',
-      ],
       'query-costs': [
         3,
         'rows and memory of queries beside expired, wide, deleted and changing data',

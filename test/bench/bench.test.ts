@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { readdirSync } from 'node:fs'
+import { globSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import sinon from 'sinon'
 import { putsAndGets } from '../../bench/lib/cluster.ts'
@@ -23,6 +23,17 @@ describe('the benchmarks', () => {
       [...files.filter((file) => file.endsWith('.ts')), 'bench/publish/publish.ts'].sort(),
       [...listed, 'bench/main.ts', 'bench/steps.ts'].sort(),
     )
+  })
+
+  it('each feed a page, or are run for a release', () => {
+    const read = (path: string) => readFileSync(path, 'utf8')
+    const commands = globSync('docs/**/*.md').map(read).join()
+    const published = read('bench/publish/pages.ts')
+    const unused = Object.keys(BENCHMARKS).filter((name) => {
+      const isPart = new RegExp(`^  '?${name}'?: `, 'm').test(published)
+      return !isPart && !new RegExp(`npm run bench -- ${name}[ \`]`).test(commands)
+    })
+    assert.deepEqual(unused, [])
   })
 
   it('take the median of an odd or even number of values', () => {

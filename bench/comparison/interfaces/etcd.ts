@@ -1,6 +1,6 @@
 /** The counterparts in etcd: etcdctl, its gRPC API and its JSON gateway. */
 import { httpRequest } from '../../lib/http-pool.ts'
-import { putAll } from '../compare/etcd-pages.ts'
+import { putAll } from '../compare/etcd-calls.ts'
 import { Put, Range, startEtcd } from '../compare/etcd.ts'
 import { outputOf, type Store } from './store.ts'
 

@@ -12,7 +12,7 @@ import {
   type OperationName,
 } from '../../../test/cluster/rig/round-trips.ts'
 import { EtcdCluster } from '../compare/etcd-cluster.ts'
-import { call } from '../compare/etcd-pages.ts'
+import { call } from '../compare/etcd-calls.ts'
 import { addAll } from '../compare/etcd-stm.ts'
 import { GrpcUnary } from '../compare/grpc-unary.ts'
 import { startCluster } from '../../lib/cluster.ts'
