@@ -171,7 +171,9 @@ describe('stored data of earlier releases', () => {
   }
 
   for (let format = 1; format <= RELEASE.supported.newest; format++) {
-    for (const ending of ENDINGS) {
+    // A killed cluster has its state in the log, and one node, which was restarted, in its engine too.
+    const endings = format === 1 || format >= 14 ? ENDINGS : (['killed'] as const)
+    for (const ending of endings) {
       it(`opens format ${format} intact after its nodes were ${ending}`, async () => {
         unpack(format, ending)
         if (format >= 14 && ending === 'stopped') await assertStoredParts(directory)
