@@ -412,8 +412,8 @@ export class Client implements AsyncDisposable {
 
   /**
    * Returns one page of a collection's documents in the order of an index, and a cursor for the
-   * next page. Each page has its own timestamp, so a document whose indexed field changes
-   * between pages can appear twice or be skipped.
+   * next page. Each page is its own snapshot, so a document whose indexed field changes between
+   * pages can appear twice or be skipped. To read all results, use `queryAll`.
    * @throws `NOT_FOUND` if there is no such collection or index.
    * @throws `INVALID_ARGUMENT` if the filter does not fit the index, or the cursor is damaged or
    *   belongs to another query.
@@ -427,9 +427,11 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Iterates over all documents that `query` would return, page by page. It returns a document at
-   * most once and ends, even if the loop writes to the collection. Documents that are created
-   * meanwhile are left out, unless the loop outlasts the keyspace's retention.
+   * Iterates over all documents that `query` would return, page by page. It returns each document
+   * at most once, and every one that matched throughout, even if the loop writes to the collection.
+   * A document that a write has moved behind the loop comes at the end, out of order. Documents
+   * that are created meanwhile are left out, unless the loop outlasts the keyspace's retention.
+   * @throws `SNAPSHOT_TOO_OLD` if listing the matching keys alone takes longer than the retention.
    */
   queryAll<V = Value>(
     collection: string,

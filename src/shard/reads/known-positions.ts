@@ -1,7 +1,7 @@
 /**
- * What a node remembers between the rounds of a count. All rounds read at one timestamp T, so each
- * would otherwise read every key that has changed since T, to learn its position as of T. Under
- * steady writes, the rounds would grow longer without end.
+ * What a node remembers between the rounds of a count, or the pages of a listing of a query's keys.
+ * All read at one timestamp T, so each would otherwise read every key that has changed since T, to
+ * learn its position as of T. Under steady writes, the rounds would grow longer without end.
  *
  * T is stable, so these facts stay true, whichever replica serves a later round. A round that lacks
  * them finds them again.

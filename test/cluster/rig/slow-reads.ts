@@ -1,5 +1,6 @@
-/** Delays some requests in every gateway, as the failover of their shards would. */
+/** Delays or fails some requests in every gateway, as the failover of their shards would. */
 import sinon from 'sinon'
+import { RingKvError } from '../../../src/base/errors.ts'
 import type { wire } from '../../../src/net/wire/protobuf.ts'
 import { Gateway } from '../../../src/server/gateway/gateway.ts'
 import type { RigTime } from './rig-time.ts'
@@ -21,4 +22,14 @@ export function delayReads(
     }
   })
   return delayed
+}
+
+/** Fails the chosen requests with `SNAPSHOT_TOO_OLD`, until `sinon.restore()`. */
+export function loseSnapshots(isLost: (request: wire.Request) => boolean): void {
+  const stub = sinon.stub(Gateway.prototype, 'request')
+  stub.callsFake(function (this: Gateway, from, request) {
+    const error = new RingKvError('SNAPSHOT_TOO_OLD', 'the snapshot is gone')
+    if (isLost(request)) this['context'].respondError(from, request.id, error)
+    else stub.wrappedMethod.call(this, from, request)
+  })
 }

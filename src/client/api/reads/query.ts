@@ -16,7 +16,7 @@ import { getMany } from '../writes/batch.ts'
 import { checkEmptyPartition } from './empty-partition.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { QueryIteration } from './query-iteration.ts'
-import { fillPage } from './scan-page.ts'
+import { fillPage, unlessTooOld } from './scan-page.ts'
 import { boundBytes, checkLimit, checkPageRows, isReverse } from './scan-request.ts'
 
 const LIMIT_DEFAULT = 100
@@ -74,8 +74,8 @@ export interface QueryAllOptions extends Omit<QueryOptions, 'limit' | 'cursor'> 
 /** The result of `query`. */
 export interface QueryPage<V = KeyedEntry['value']> {
   /**
-   * In the order of the index, and then of the keys. There are fewer than `limit` only on the last
-   * page, or beyond 4 MiB.
+   * One snapshot, in the order of the index and then of the keys. There are fewer than `limit` only
+   * on the last page, beyond 4 MiB, or if the nodes lose the snapshot while the page is read.
    */
   readonly rows: KeyedEntry<V>[]
   /**
@@ -169,22 +169,24 @@ export function queryAll(
   async function* rowsOf(interruption: Interruption): AsyncGenerator<KeyedEntry, void, undefined> {
     const call = { ...options, signal: interruption.signal }
     const send = sendNow(core, call)
-    const keysRequest = { ...request, keysOnly: true }
     const iteration = new QueryIteration({
+      keysOnly: request.keysOnly!,
       page: (cursor, rows) => readPage(send, request, cursor, rows),
-      keysPage: (cursor, rows) => readPage(send, keysRequest, cursor, rows),
+      keysPage: (cursor, rows, time) =>
+        readPage(send, { ...request, ...time, keysOnly: true }, cursor, rows),
       getMany: (keys, at) => getMany(core, keys, { ...call, at }),
     })
     try {
       interruption.follow(options.signal)
       let isEmpty = true
-      for (let left = limit; left > 0 && !iteration.isDone;) {
-        const rows = await iteration.next(Math.min(pageRows, left))
+      let left = limit
+      for await (const rows of iteration.batches(() => Math.min(pageRows, left))) {
         for (const row of rows.slice(0, left)) {
           interruption.check()
           yield row
         }
         left -= rows.length
+        if (left <= 0) return
         isEmpty &&= rows.length === 0
       }
       if (isEmpty) await checkEmptyPartition(core, { ...call, ...name })
@@ -245,19 +247,22 @@ function countFailed(error: unknown, counted: number, leftMs: number): unknown {
   return error
 }
 
+/** Reads one snapshot. If the nodes lose it after the first response, the page ends with a cursor. */
 export function readPage(
   send: SendRead,
   request: QueryRequest,
   start: QueryOptions['cursor'],
   rows: number,
 ): Promise<QueryPage> {
-  return fillPage(rows, start, (cursor, limit, take) =>
-    send(
-      (time) => asQuery({ ...request, cursor, limit, ...time }),
-      routeOf(request),
-      (response) => take(response.query ?? {}),
-    ),
-  )
+  return fillPage(rows, start, (cursor, limit, take, isFirst) => {
+    const requestAt: Parameters<SendRead>[0] = (time) => {
+      // A write of this client since the first response must not raise the timestamp.
+      const floor = isFirst ? Math.max(request.floor ?? 0, time.floor ?? 0) : 0
+      return asQuery({ ...request, cursor, limit, ...time, floor, sameSnapshot: !isFirst })
+    }
+    const sent = send(requestAt, routeOf(request), (response) => take(response.query ?? {}))
+    return isFirst ? sent : unlessTooOld(sent)
+  })
 }
 
 /** Reads up to `request.limit` rows of any size, all at one timestamp of at least `least`. */

@@ -1,6 +1,5 @@
 /** One page of a scan in key order, with a cursor that an application can hand to its users. */
-import { invalid } from '../../../base/errors.ts'
-import { keyOfBytes } from '../../../base/ids.ts'
+import { hasCode, invalid } from '../../../base/errors.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../../wire/entries.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -63,11 +62,15 @@ export async function scanPage(
   return { ...page, keyspaceId }
 }
 
-/** Sends one request for up to `rows` rows, and passes its response to `take`. */
+/**
+ * Sends one request for up to `rows` rows, and passes its response to `take`. A request that is
+ * not the first must read the same snapshot. If it calls no `take`, the page ends.
+ */
 type PageRequest = (
   cursor: Buffer,
   rows: number,
   take: (response: wire.QueryResponse.$Properties) => void,
+  isFirst: boolean,
 ) => Promise<void>
 
 /** A node may return a short page, so this repeats the request until the page is full. */
@@ -79,23 +82,28 @@ export async function fillPage(
   const rows: KeyedEntry[] = []
   let cursor = bytesOfCursor(start ?? '')
   let [bytes, readAt] = [0, 0]
+  let wantsMore = true
   const take: Parameters<PageRequest>[2] = (response) => {
-    const added = (response.rows ?? []).map(decodeKeyedRow)
-    rows.push(...(response.readAt === readAt ? added : withoutKeysOf(rows, added)))
+    rows.push(...(response.rows ?? []).map(decodeKeyedRow))
     cursor = Buffer.from(response.cursor ?? [])
     readAt = response.readAt ?? 0
-    if (cursor.length > 0 && rows.length < limit) bytes += wire.QueryResponse.encode(response).pos
+    if (cursor.length === 0 || rows.length >= limit) return
+    bytes += wire.QueryResponse.encode(response).pos
+    wantsMore = bytes < PAGE_BYTES
   }
-  do await send(cursor, limit - rows.length, take)
-  while (cursor.length > 0 && rows.length < limit && bytes < PAGE_BYTES)
+  for (let isFirst = true; wantsMore; isFirst = false) {
+    wantsMore = false
+    await send(cursor, limit - rows.length, take, isFirst)
+  }
   return { rows, cursor: cursor.toString('base64url') || undefined, readAt }
 }
 
-/** Between two timestamps, a document of a query may have moved ahead of the cursor. */
-function withoutKeysOf(earlier: readonly KeyedEntry[], rows: KeyedEntry[]): KeyedEntry[] {
-  if (earlier.length === 0) return rows
-  const keys = new Set(earlier.map(({ keyBytes }) => keyOfBytes(keyBytes)))
-  return rows.filter(({ keyBytes }) => !keys.has(keyOfBytes(keyBytes)))
+/** Undefined if the snapshot of the read is gone. */
+export function unlessTooOld<Result>(read: Promise<Result>): Promise<Result | undefined> {
+  return read.catch((error: unknown) => {
+    if (hasCode(error, 'SNAPSHOT_TOO_OLD')) return undefined
+    throw error
+  })
 }
 
 /** `Buffer.from` skips characters that it cannot decode, so the result is encoded again. */
