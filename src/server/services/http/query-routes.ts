@@ -32,10 +32,11 @@ export const queryRoute: Route<z.infer<typeof indexQuery>> = {
   handle: async (call) => {
     const { exchange, keyspace, query } = call
     const partitionOf = partitionKeyOf(call)
-    const { reverse = false, keysOnly = false } = query
+    const { reverse = false, keysOnly = false, at = 0 } = query
+    if (at !== 0 && query.minTimestamp) throw invalid('send at or minTimestamp, not both')
     const reader = readerOf(exchange, keyspace, query)
     const selection = await exchange.sliced(selectionOf(query, reader))
-    const request = { keyspace, ...selection, partitionOf, reverse, keysOnly }
+    const request = { keyspace, ...selection, partitionOf, reverse, keysOnly, at }
     return pageReply(call, partitionOf ? 'queryPartition' : 'query', request, reader)
   },
 }

@@ -155,6 +155,8 @@ export const indexQuery = plainQuery.extend({
   reverse: flag('Descending order.'),
   keysOnly: scanQuery.shape.keysOnly,
   limit: scanQuery.shape.limit,
+  at: readParameters.at,
+  existingAt: time('Leave out the documents whose keys had no value at this timestamp.'),
   cursor: text(
     'From the previous page. Repeat the index, filter, partition and order of that page.',
   ),

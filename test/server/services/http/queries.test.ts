@@ -105,7 +105,7 @@ describe('queries and counts over HTTP', () => {
       [`query?${MINE}&gt=2026-01-01`]: /gt must be JSON text/,
       [`query?${MINE}&gt=1&gte=1`]: /gt or gte/,
       [`query?${MINE}&cursor=AAAA`]: /cursor is damaged/,
-      [`query?${MINE}&at=1`]: /"at" is not known/,
+      [`query?${MINE}&at=1798430400000000&minTimestamp=1798430400000000`]: /not both/,
       'query?collection=issues': /index in the query is required/,
       [`query?${MINE}&partition=%7Bb%7D`]: /text inside a tag/,
       'scan?partition=b&partitionOf=b': /not both/,
