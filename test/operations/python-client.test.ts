@@ -108,9 +108,9 @@ describe('the Python package', () => {
           prefix: 'event:',
           indexes: { at: [{ path: '/at', type: 'time' }] },
         })
-        await kv.defineCollection('issues', {
-          prefix: 'issue:',
-          indexes: { open: ['/state', '/votes'] },
+        await kv.defineCollection('products', {
+          prefix: 'product:',
+          indexes: { byPrice: ['/shelf', '/price'] },
         })
       })
 
@@ -161,6 +161,8 @@ describe('the Python package', () => {
       })
 
       it('offers each data route with its options', () => unittest('routes_test', 'openapi_test'))
+
+      it('reads all results of a query that changes', () => unittest('query_test'))
 
       it('runs the examples of the guide', () => unittest('guide_test'))
 

@@ -15,10 +15,10 @@ from typing import Any, Literal
 
 from . import values
 from .connection import Headers, Request, json_request, with_headers
-from .errors import RingKvError
 from .login import Login, Path, TlsFiles
 from .operations import TIMEOUT_S_MAX, OperationIds, Write, single_id
 from .process import PerProcess
+from .query import QueryIteration
 from .results import ConflictLog, History, Row, conflict_of, row_of
 from .transport import Transport
 from .values import Json, Key, ValueType
@@ -227,10 +227,22 @@ class RingKv(contextlib.AbstractContextManager["RingKv"]):
         keys_only: bool = False,
         limit: int | None = None,
         page_size: int = _PAGE_ROWS,
+        at: int | None = None,
         min_timestamp: int | None = None,
     ) -> Iterator[Row]:
-        """Yields at most `limit` documents of a collection, in the order of an index."""
-        return self._rows("query", **_arguments(locals()))
+        """Yields at most `limit` documents of a collection, in the order of an index.
+
+        Each comes at most once, and every one that matched throughout does. One that a write has
+        moved behind the loop comes at the end. With `at`, all are of that one snapshot.
+        """
+        selection = _arguments(locals(), "limit", "page_size")
+        if at is not None:
+            return self._rows("query", limit, page_size, **selection)
+
+        def fetch(**page: Any) -> Json:
+            return self._fetch(self._target("query", **{**selection, **page}))
+
+        return QueryIteration(fetch, self.read, keys_only).rows(limit, page_size)
 
     def count(
         self,

@@ -20,7 +20,7 @@ OMITTED_ROUTES = {
     "openApi",
 }
 # The client sets these itself.
-AUTOMATIC = {"timeoutMs", "cursor", "partial", "ringkv-low-water", "last-event-id"}
+AUTOMATIC = {"timeoutMs", "cursor", "partial", "existingAt", "ringkv-low-water", "last-event-id"}
 OMITTED_PARAMETERS = {
     "get": {"if-match", "if-none-match"},  # They serve caches.
     "delete": {"if-none-match"},  # It would delete only what does not exist.
