@@ -816,6 +816,7 @@ function drawWorkloads(
     'partitions',
     'surge',
     'large',
+    'pages',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) => !additional.includes(name),
@@ -835,6 +836,7 @@ function drawWorkloads(
   if (seed % 14 === 1) workloads.push('outcomes')
   if (seed % 14 === 8) workloads.push('names')
   if (seed % 14 === 10 || seed % 14 === 13) workloads.push('collections')
+  if (seed % 14 === 10 || seed % 14 === 12) workloads.push('pages')
   if (seed % 3 === 0) workloads.push('refusals')
   if (checksAvailability) workloads.push('available')
   // `bulk` makes followers need snapshots.

@@ -25,6 +25,7 @@ import { Names } from './names.ts'
 import { Ordered } from './ordered.ts'
 import { Outcomes } from './outcomes.ts'
 import { Pairs } from './pairs.ts'
+import { Pages } from './pages.ts'
 import { Partitions } from './partitions.ts'
 import { Past } from './past.ts'
 import { Patches } from './patches.ts'
@@ -77,6 +78,7 @@ export const WORKLOADS = {
   partitions: (world) => new Partitions(world),
   surge: (world) => new Surge(world),
   large: (world) => new Large(world),
+  pages: (world) => new Pages(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS
