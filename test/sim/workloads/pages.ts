@@ -1,7 +1,7 @@
 /**
- * Workload: a page of a query is one snapshot although it takes several responses [SER], and reading
- * all results returns each document exactly once. Transfers move money between accounts, and move
- * the accounts in the index. Large documents among them, which never change, fill a response.
+ * Workload: a page of a query is one snapshot although it takes several responses [SER], and
+ * reading all results returns each document exactly once. Transfers move money between accounts,
+ * and move the accounts in the index. Large documents among them never change, and fill a response.
  */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'

@@ -247,7 +247,7 @@ function countFailed(error: unknown, counted: number, leftMs: number): unknown {
   return error
 }
 
-/** Reads one snapshot. If the nodes lose it after the first response, the page ends with a cursor. */
+/** Reads one snapshot. If it is lost after the first response, the page ends with a cursor. */
 export function readPage(
   send: SendRead,
   request: QueryRequest,

@@ -64,7 +64,7 @@ describe('the snapshot of a page over HTTP', () => {
   })
 
   it('looks up earlier values that do not fit one response together', async () => {
-    const ids = [...'abcdefghijklmnopqrstuv']
+    const ids = Array.from({ length: 22 }, (_, at) => `large-${at}`)
     for (const id of ids) writtenAt = await put(id, { text: text + text })
     for (const id of ids) await put(id, { rank: 9 })
     const lookups = delayReads(api.cluster.time, 0, ({ body }) => body === 'batchGet')
