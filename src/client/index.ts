@@ -132,6 +132,7 @@ export type {
 } from './api/reads/watch.ts'
 export { clockOf, compareClocks, type ClockOrder, type VectorClock } from './wire/clocks.ts'
 export { contextFromText, contextToText } from './wire/context-text.ts'
+export type { NonStringIterable } from './wire/iterables.ts'
 export type { KeyInput } from './wire/keys.ts'
 export type {
   AnyValue,

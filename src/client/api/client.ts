@@ -123,6 +123,7 @@ import type {
   Value,
   ValueInput,
 } from '../wire/values.ts'
+import type { NonStringIterable } from '../wire/iterables.ts'
 import {
   watch,
   type SyncedWatchEvent,
@@ -366,15 +367,15 @@ export class Client implements AsyncDisposable {
    * than `strict`, or use `transact`.
    */
   getMany<V = Value>(
-    keys: readonly KeyInput[],
+    keys: NonStringIterable<KeyInput>,
     options?: ReadOptions,
   ): Promise<(Entry<V> | undefined)[]>
   getMany<_V = Value>(
-    keys: readonly KeyInput[],
+    keys: NonStringIterable<KeyInput>,
     options?: ReadOptions,
   ): Promise<(Entry | undefined)[]>
   async getMany(
-    keys: readonly KeyInput[],
+    keys: NonStringIterable<KeyInput>,
     options: ReadOptions = {},
   ): Promise<(Entry | undefined)[]> {
     OPTIONS.read.require(options)
@@ -575,7 +576,7 @@ export class Client implements AsyncDisposable {
    */
   patch<V = JsonDocument>(
     key: KeyInput,
-    operations: readonly PatchOperation[],
+    operations: Iterable<PatchOperation>,
     options: PatchOptions = {},
   ): Promise<WriteResult<V>> {
     return this.editDocument(key, { op: 'patch', patch: operations }, options)
@@ -660,7 +661,7 @@ export class Client implements AsyncDisposable {
    */
   listAppend(
     key: KeyInput,
-    elements: readonly ScalarInput[],
+    elements: NonStringIterable<ScalarInput>,
     options: ListEditOptions = {},
   ): Promise<ListResult> {
     return this.editList('listAppend', key, elements, options)
@@ -673,7 +674,7 @@ export class Client implements AsyncDisposable {
    */
   listPrepend(
     key: KeyInput,
-    elements: readonly ScalarInput[],
+    elements: NonStringIterable<ScalarInput>,
     options: ListEditOptions = {},
   ): Promise<ListResult> {
     return this.editList('listPrepend', key, elements, options)
@@ -685,7 +686,7 @@ export class Client implements AsyncDisposable {
    */
   listRemove(
     key: KeyInput,
-    elements: readonly ScalarInput[],
+    elements: NonStringIterable<ScalarInput>,
     options: ListEditOptions = {},
   ): Promise<ListResult> {
     return this.editList('listRemove', key, elements, options)
@@ -726,15 +727,15 @@ export class Client implements AsyncDisposable {
    *   is sent, and `details.index` is the entry's position.
    */
   batchPut(
-    entries: readonly BatchEntry<AnyValueInput>[],
+    entries: Iterable<BatchEntry<AnyValueInput>>,
     options?: BatchOptions & { readonly settled?: false },
   ): Promise<WriteResult[]>
   batchPut(
-    entries: readonly BatchEntry<AnyValueInput>[],
+    entries: Iterable<BatchEntry<AnyValueInput>>,
     options?: BatchOptions,
   ): Promise<(WriteResult | RingKvError)[]>
   async batchPut(
-    entries: readonly BatchEntry<AnyValueInput>[],
+    entries: Iterable<BatchEntry<AnyValueInput>>,
     options: BatchOptions = {},
   ): Promise<(WriteResult | RingKvError)[]> {
     OPTIONS.batchPut.require(options)
@@ -842,7 +843,7 @@ export class Client implements AsyncDisposable {
   private editList(
     edit: 'listAppend' | 'listPrepend' | 'listRemove',
     key: KeyInput,
-    elements: readonly ScalarInput[],
+    elements: NonStringIterable<ScalarInput>,
     options: ListEditOptions,
   ): Promise<ListResult> {
     return guard(() => {

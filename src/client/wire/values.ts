@@ -20,6 +20,7 @@ import {
   tagOf,
   type JsonDocument,
 } from './documents.ts'
+import { itemsOf } from './iterables.ts'
 import { checkText } from './texts.ts'
 import {
   INT_MAX,
@@ -73,15 +74,16 @@ export function isList<Input>(input: Input): input is Extract<Input, readonly un
 export function encodeValue(input: AnyValueInput, key: Key): WireValue {
   if (typeof input === 'object' && isDocument(input))
     return { json: documentText(input, () => `the value of "${keyText(key)}"`) }
-  if (Array.isArray(input))
-    return { list: { elements: encodeElements(input as ScalarInput[], key) } }
   checkTexts(input, key)
+  if (Array.isArray(input))
+    return { list: { elements: (input as ScalarInput[]).map(encodeScalar) } }
   return encodeScalar(input as ScalarInput)
 }
 
 /** As `encodeValue`, for the elements of a list. */
-export function encodeElements(elements: readonly ScalarInput[], key: Key): WireScalar[] {
-  checkElements(elements, key)
+export function encodeElements(given: Iterable<ScalarInput>, key: Key): WireScalar[] {
+  const elements = itemsOf('the elements of a list', given)
+  checkTexts(elements, key)
   return elements.map(encodeScalar)
 }
 
@@ -187,7 +189,7 @@ function describe(input: unknown): string {
   return isNested ? 'a nested object or list' : `an object of type ${tagOf(input)}`
 }
 
-/** Throws `INVALID_ARGUMENT` for ill-formed text in a value, and for a hole in a list. */
+/** Throws `INVALID_ARGUMENT` for ill-formed text in a value, and for a missing element. */
 export function checkTexts(input: AnyValueInput, key: Key): void {
   if (typeof input === 'string') checkText(input, () => `the value of "${keyText(key)}"`)
   if (!isList(input)) return
@@ -196,6 +198,6 @@ export function checkTexts(input: AnyValueInput, key: Key): void {
     const element: unknown = input[index]
     const what = (): string => `element ${index} of the list for "${keyText(key)}"`
     if (typeof element === 'string') checkText(element, what)
-    else if (!(index in input)) throw invalid(`${what()} is missing: the array has a hole`)
+    else if (element === undefined) throw invalid(`${what()} is missing`)
   }
 }

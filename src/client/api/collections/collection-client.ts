@@ -14,7 +14,7 @@ export interface DocumentClient {
   get<V>(key: string, options: ReadOptions): Promise<Entry<V> | undefined>
   read<V>(key: string, options: ReadOptions): Promise<Reading<V>>
   put(key: string, value: AnyValueInput, options: PutOptions): unknown
-  patch(key: string, operations: PatchOperation[], options: PatchOptions): unknown
+  patch(key: string, operations: Iterable<PatchOperation>, options: PatchOptions): unknown
   mergePatch(key: string, changes: object, options: PatchOptions): unknown
   update<V>(
     key: string,

@@ -6,6 +6,7 @@ import { keyOfBytes, keyString } from '../../../base/ids.ts'
 import type { HeldPrefix } from '../../dispatch/collection-prefixes.ts'
 import { isDocument, type JsonObject } from '../../wire/documents.ts'
 import type { Entry, KeyedEntry, WriteResult } from '../../wire/entries.ts'
+import { isIterable } from '../../wire/iterables.ts'
 import {
   redefinedError,
   type CollectionInfo,
@@ -205,17 +206,17 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
 
   /**
    * Changes fields of an existing document atomically. An object is a JSON Merge Patch, and an
-   * array a JSON Patch. `ifExists` defaults to true.
+   * array or another iterable a JSON Patch. `ifExists` defaults to true.
    * @throws `NOT_FOUND` if there is no such document.
    */
   patch(
     id: string,
-    patch: ChangesOf<T> | readonly PatchOperationOf<T>[],
+    patch: ChangesOf<T> | Iterable<PatchOperationOf<T>>,
     options?: Outside<PatchOptions>,
   ): Promise<WriteResult<T>>
   patch(
     id: string,
-    patch: ChangesOf<T> | readonly PatchOperationOf<T>[],
+    patch: ChangesOf<T> | Iterable<PatchOperationOf<T>>,
     options?: OptionallyInTransaction<
       PatchOptions,
       PatchOptions,
@@ -225,8 +226,8 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   patch(id: string, patch: object, options: PatchOptions = {}): Promise<unknown> {
     return this.write(options, (client, own) => {
       const all = { ...own, ifExists: options.ifExists ?? true }
-      return Array.isArray(patch)
-        ? client.patch(this.key(id), patch as PatchOperation[], all)
+      return isIterable(patch) || Symbol.asyncIterator in Object(patch)
+        ? client.patch(this.key(id), patch as Iterable<PatchOperation>, all)
         : client.mergePatch(this.key(id), patch, all)
     })
   }

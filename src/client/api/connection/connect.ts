@@ -22,6 +22,7 @@ import {
   type ConnectOptions,
 } from '../options/options.ts'
 import { randomClientId, randomJitter } from '../../dispatch/random.ts'
+import { itemsOf, type NonStringIterable } from '../../wire/iterables.ts'
 
 /** Time that one node gets to accept a session, in milliseconds. */
 const SESSION_TIMEOUT_MS = 3000
@@ -41,17 +42,16 @@ const ADMIN_ADDRESSES_MAX = 8
  *   the file.
  */
 export async function connect(
-  addresses: readonly string[],
+  addresses: NonStringIterable<string>,
   options: ConnectOptions = {},
 ): Promise<Client> {
-  checkAddresses(addresses)
+  const seeds = seedsOf(addresses)
   OPTIONS.connect.require(options)
   if (options.tls !== undefined) OPTIONS.tls.require(options.tls)
   const defaults = resolveConnectOptions(options)
   const { signal } = options
   signal?.throwIfAborted()
   const getCredentials = credentialsProvider(options.tls)
-  const seeds = [...new Set(addresses)]
   const cluster = new ClusterPin(options.clusterId, realScheduler)
   const { connectTimeoutMs } = defaults
   const context = { cluster, signal }
@@ -87,14 +87,14 @@ export async function connect(
     login.knownAddresses = () => [...dispatcher.openAddresses(), ...dispatcher.routes.addresses()]
   }
   try {
-    await firstSession(dispatcher, cluster, addresses, connectTimeoutMs, signal)
+    await firstSession(dispatcher, cluster, seeds, connectTimeoutMs, signal)
     // The frame that opens a session has the routes.
     const tooOld = dispatcher.routes.versionError()
     if (tooOld !== undefined) throw tooOld
   } catch (error) {
     await dispatcher.close()
     if (!hasCode(error, 'NO_QUORUM')) throw error
-    throw await diagnoseTlsError(error, addresses, options.tls)
+    throw await diagnoseTlsError(error, seeds, options.tls)
   }
   const { user, password, token, tls } = options
   const shared = { connections, getCredentials, login }
@@ -110,28 +110,28 @@ export async function connect(
 
 /** Creates an admin client, which connects at its first call. */
 export function connectAdmin(
-  addresses: readonly string[],
+  addresses: NonStringIterable<string>,
   options: AdminConnectOptions = {},
 ): Admin {
-  checkAddresses(addresses)
+  const seeds = seedsOf(addresses)
   OPTIONS.connectAdmin.require(options)
   if (options.tls !== undefined) OPTIONS.tls.require(options.tls)
   checkLogin(options, options.tls)
   const { timeoutMs } = resolveConnectOptions(options)
-  return new Admin(new AdminClient(addresses, { ...options, timeoutMs, discover: true }))
+  return new Admin(new AdminClient(seeds, { ...options, timeoutMs, discover: true }))
 }
 
-/** Throws `INVALID_ARGUMENT` unless `addresses` is a non-empty array of valid addresses. */
-function checkAddresses(addresses: unknown): void {
-  if (!Array.isArray(addresses) || addresses.length === 0) {
-    throw invalid('addresses must be an array of at least one host:port')
-  }
-  for (const address of addresses) {
+/** Each address once. Throws `INVALID_ARGUMENT` if there is none, or one is not valid. */
+function seedsOf(given: Iterable<string>): string[] {
+  const addresses = itemsOf('addresses', given)
+  if (addresses.length === 0) throw invalid('addresses must have at least one host:port')
+  for (const address of addresses as unknown[]) {
     const problem = addressProblem(String(address))
     if (problem !== undefined) {
       throw invalid(`"${String(address)}" is not a valid address: ${problem}`)
     }
   }
+  return [...new Set(addresses)]
 }
 
 function firstSession(

@@ -8,6 +8,7 @@ import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { parsePatch, PATCH_ENVELOPE } from '../../../versions/json/patch-steps.ts'
 import { parseRules } from '../../../versions/json/rules.ts'
 import { documentText, isDocument } from '../../wire/documents.ts'
+import { itemsOf } from '../../wire/iterables.ts'
 import { flagOf, type MergeRule, type MergeRules, type WriteOptions } from './options.ts'
 
 /**
@@ -77,11 +78,10 @@ export function patchText({ op, patch }: GivenPatch, keyName: string): string {
   if (op === 'mergePatch' && !isDocument(patch)) {
     throw invalid('a merge patch must be an object or json(value); for operations, use patch')
   }
-  return documentText(
-    patch,
-    () => `the patch for "${keyName}"`,
-    op === 'patch' ? PATCH_ENVELOPE : 0,
-  )
+  const what = (): string => `the patch for "${keyName}"`
+  if (op === 'mergePatch') return documentText(patch, what)
+  const operations = itemsOf('the operations of a patch', patch as Iterable<unknown>)
+  return documentText(operations, what, PATCH_ENVELOPE)
 }
 
 /** Throws `INVALID_ARGUMENT` as the server would. */

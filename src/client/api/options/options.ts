@@ -159,7 +159,7 @@ export interface OverwriteOptions extends WriteOptions {
    * Increasing counters of this client's own edits made offline on top of `context`. Requires the
    * `actor` option of `connect`. `OfflineSession` does not use them. Default: none.
    */
-  readonly ownDots?: readonly number[]
+  readonly ownDots?: Iterable<number>
   /** The conflict policy for this write. Default: the keyspace's policy. */
   readonly onConflict?: Policy
 }

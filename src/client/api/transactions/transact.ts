@@ -9,6 +9,7 @@ import { keyOfBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { WireResponse } from '../../dispatch/session.ts'
 import { isOutcomeUnknown, isValidatedRefusal, type OperationKey } from '../../wire/errors.ts'
+import type { NonStringIterable } from '../../wire/iterables.ts'
 import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
 import { operationKeys } from '../writes/operations.ts'
@@ -29,7 +30,7 @@ export interface TransactOptions extends CallOptions, ActorOption {
    * Keys to reserve before `body` runs, at most 1,024. Transactions that lock the same key take
    * turns, oldest first. Needs the `write` permission on the keys. Default: none.
    */
-  readonly lock?: readonly LockedKey[]
+  readonly lock?: NonStringIterable<LockedKey>
   /**
    * With `'snapshot'`, a `body` that only reads runs once, sees the state at one timestamp, is not
    * validated, and has no limit on its reads. That state includes this client's writes, and may

@@ -56,6 +56,7 @@ import type { TransactionReads } from './transaction-reads.ts'
 import { pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
 import { WrittenKeys } from './written-keys.ts'
 import type { AnyValueInput, Scalar, ScalarInput, Value } from '../../wire/values.ts'
+import { isIterable, itemsOf, type NonStringIterable } from '../../wire/iterables.ts'
 
 const READ_KEYS = new KnownKeys<TransactionRead>('a read in a transaction', {
   keyspace: 1,
@@ -243,18 +244,21 @@ export class Transaction {
 
   /** Like `get` for several keys; returns one result per key in the given order. */
   getMany<V = Value>(
-    keys: readonly KeyInput[],
+    keys: NonStringIterable<KeyInput>,
     options?: TransactionRead,
   ): Promise<(Entry<V> | undefined)[]>
   getMany<_V = Value>(
-    keys: readonly KeyInput[],
+    keys: NonStringIterable<KeyInput>,
     options?: TransactionRead,
   ): Promise<(Entry | undefined)[]>
   getMany(
-    keys: readonly KeyInput[],
+    keys: NonStringIterable<KeyInput>,
     options: TransactionRead = {},
   ): Promise<(Entry | undefined)[]> {
-    return this.call(() => Promise.all(keys.map((key) => this.entry(key, options))))
+    return this.call(async () => {
+      const all = itemsOf('the keys of getMany', keys, this.origin)
+      return Promise.all(all.map((key) => this.entry(key, options)))
+    })
   }
 
   /**
@@ -306,26 +310,34 @@ export class Transaction {
   }
 
   /** Buffers an append of elements to the key's list. */
-  listAppend(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
+  listAppend(
+    key: KeyInput,
+    elements: NonStringIterable<ScalarInput>,
+    options: KeyspaceOption = {},
+  ): void {
     this.write({ op: 'append', key, elements, omitValue: true }, options)
   }
 
   /** Buffers an insertion of elements, in the given order, at the front of the key's list. */
-  listPrepend(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
+  listPrepend(
+    key: KeyInput,
+    elements: NonStringIterable<ScalarInput>,
+    options: KeyspaceOption = {},
+  ): void {
     this.write({ op: 'prepend', key, elements, omitValue: true }, options)
   }
 
   /** Buffers the removal of every element that equals one of `elements` from the key's list. */
-  listRemove(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
+  listRemove(
+    key: KeyInput,
+    elements: NonStringIterable<ScalarInput>,
+    options: KeyspaceOption = {},
+  ): void {
     this.write({ op: 'remove', key, elements, omitValue: true }, options)
   }
 
   /** Buffers a JSON Patch of the key's document; see `RingKvClient.patch`. */
-  patch(
-    key: KeyInput,
-    operations: readonly PatchOperation[],
-    options: TransactionPatch = {},
-  ): void {
+  patch(key: KeyInput, operations: Iterable<PatchOperation>, options: TransactionPatch = {}): void {
     this.write({ op: 'patch', key, patch: operations, omitValue: true }, options)
   }
 
@@ -527,7 +539,7 @@ export class Transaction {
     const { defaults, dispatcher } = this.core
     const { clusterClock } = dispatcher
     const write = this.calls.trackWrite(() => {
-      const given = withOptions(operation, options)
+      const given = withArrays(withOptions(operation, options), this.origin)
       return bufferedWrite(encodeOperation(given, defaults.keyspace, clusterClock), clusterClock)
     })
     this.writes.push(write)
@@ -576,6 +588,14 @@ function withOptions(operation: AnyWriteOperation, options: unknown): AnyWriteOp
       throw invalid(`"${key}" is not a key of the options of a write: pass it as an argument`)
   }
   return { ...options, ...operation }
+}
+
+/** An iterator that was created outside the body must give every attempt the same items. */
+function withArrays(operation: AnyWriteOperation, origin: object): AnyWriteOperation {
+  const name = operation.op === 'patch' ? 'patch' : 'elements' in operation ? 'elements' : 'ownDots'
+  const given = (operation as Partial<Record<typeof name, unknown>>)[name]
+  if (Array.isArray(given) || !isIterable(given)) return operation
+  return { ...operation, [name]: itemsOf(`the ${name} of a write`, given, origin) }
 }
 
 function ended(): Error {

@@ -7,6 +7,7 @@ import { keyBytes, type Key } from '../../../base/ids.ts'
 import { RESERVED_KEYS_MAX } from '../../../base/reservation-limits.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
+import { itemsOf } from '../../wire/iterables.ts'
 import type { ClientCore } from '../client-core.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 
@@ -48,10 +49,8 @@ export function forUpdate({ keyspace, key }: KeyName): KeyUse {
 }
 
 /** @throws RingKvError INVALID_ARGUMENT, KEY_INVALID, TXN_TOO_LARGE */
-export function lockedKeys(core: ClientCore, lock: readonly LockedKey[]): KeyUse[] {
-  const given: unknown = lock
-  if (!Array.isArray(given)) throw invalid('lock must be an array of keys')
-  const names = lock.map((locked) => {
+export function lockedKeys(core: ClientCore, lock: Iterable<LockedKey>): KeyUse[] {
+  const names = itemsOf('lock', lock).map((locked) => {
     const named = isNamed(locked) ? locked : { key: locked }
     LOCKED_KEY.require(named)
     return { keyspace: core.keyspaceOf(named), key: toKey(named.key) }
