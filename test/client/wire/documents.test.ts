@@ -28,6 +28,41 @@ describe('client: documents', () => {
     assert.deepEqual(stored(json({ a: json(1) })), { a: 1 })
   })
 
+  it('store raw JSON as JSON.stringify writes it', async () => {
+    const scalar = fc.oneof(
+      fc.double({ min: -1e15, max: 1e15, noNaN: true }).map(String),
+      fc.integer().map((integer) => `${integer}.50E-1`),
+      fc.string({ unit: 'grapheme' }).map((text) => JSON.stringify(text)),
+      fc.constantFrom('null', 'true', '1e300', '"\\u00e9\\/"'),
+    )
+    await holds(
+      fc.property(scalar, (text) => {
+        const raw = JSON.rawJSON(text)
+        const value = { a: raw, b: [{ toJSON: () => raw }], c: { rawJSON: text } }
+        assert.deepEqual(stored(value), JSON.parse(JSON.stringify(value)))
+        assert.deepEqual(stored(raw), json(JSON.parse(text)))
+      }),
+    )
+    assert.deepEqual(stored({ id: JSON.rawJSON('9223372036854775807') }), { id: 2n ** 63n - 1n })
+    let [deepest, expected]: object[] = [JSON.rawJSON('1'), 1 as never]
+    for (let depth = 0; depth < 64; depth++)
+      [deepest, expected] = [{ deepest }, { deepest: expected }]
+    assert.deepEqual(stored(deepest!), expected)
+  })
+
+  it('refuse raw JSON that cannot be stored, and name its place', () => {
+    for (const [text, problem] of [
+      ['1e400', 'the number is too large'],
+      ['18446744073709551617', 'the integer does not fit in 64 bits'],
+      ['"\\ud800"', '.*lone surrogate'],
+    ]) {
+      assert.throws(() => stored({ a: [JSON.rawJSON(text!)] }), {
+        code: 'INVALID_ARGUMENT',
+        message: new RegExp(`^the value of "k" is not valid JSON at "/a/0": ${problem}`),
+      })
+    }
+  })
+
   it('have a bigint only for an integer that a number cannot hold', () => {
     const safe = Number.MAX_SAFE_INTEGER
     assert.deepEqual(
