@@ -134,6 +134,7 @@ export { clockOf, compareClocks, type ClockOrder, type VectorClock } from './wir
 export { contextFromText, contextToText } from './wire/context-text.ts'
 export type { NonStringIterable } from './wire/iterables.ts'
 export type { KeyInput } from './wire/keys.ts'
+export type { DateInput, DurationInput } from './wire/times.ts'
 export type {
   AnyValue,
   AnyValueInput,

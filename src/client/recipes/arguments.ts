@@ -3,6 +3,7 @@ import { describeTyped } from '../../base/describe-value.ts'
 import { invalid } from '../../base/errors.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import { checkTransactionOption } from '../api/options/transaction-option.ts'
+import { millisecondsOf, type DurationInput } from '../wire/times.ts'
 
 /** The longest lease, in milliseconds: one day. */
 export const LEASE_MS_MAX = 86_400_000
@@ -16,7 +17,7 @@ export interface SignalOptions {
 /** Options of a call that can wait for a lock or a job. */
 export interface WaitOptions extends SignalOptions {
   /** How long to wait, in milliseconds; `Infinity` for no limit. Default: 0. */
-  readonly waitMs?: number | undefined
+  readonly waitMs?: DurationInput | undefined
 }
 
 export const SIGNAL_KEYS = new KnownKeys<SignalOptions>('the options of this call', { signal: 1 })
@@ -35,10 +36,20 @@ export function checkOptions<Options>(keys: KnownKeys<Options>, options: unknown
 }
 
 /** @throws `INVALID_ARGUMENT` unless the option is a number from `min` to `max`. */
-export function checkRange(name: string, value: unknown, min: number, max: number): number {
+function checkRange(name: string, value: unknown, min: number, max: number): number {
   if (typeof value === 'number' && value >= min && value <= max) return value
   const range = max === Infinity ? `of at least ${min}` : `from ${min} to ${max}`
   throw invalid(`${name} must be a number ${range}, not ${describeTyped(value)}`)
+}
+
+/** Like `checkRange`, in milliseconds. */
+export function checkDuration(
+  name: string,
+  duration: DurationInput,
+  min: number,
+  max: number,
+): number {
+  return checkRange(name, millisecondsOf(name, duration), min, max)
 }
 
 /** Like `checkRange` from 1, for a whole number. */

@@ -16,7 +16,8 @@ import type { AnyOperation } from '../api/writes/operations.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 import type { JsonData } from '../wire/documents.ts'
 import type { Entry } from '../wire/entries.ts'
-import { checkFlag, checkOptions, checkRange, checkStepOptions } from './arguments.ts'
+import type { DurationInput } from '../wire/times.ts'
+import { checkFlag, checkOptions, checkDuration, checkStepOptions } from './arguments.ts'
 import { failureText } from './failure-text.ts'
 import { LeaseLost } from './lease-lost.ts'
 import { DELAY_MS_MAX, enqueue, REPLACE_KEYS, type ReplaceOptions } from './queue-enqueue.ts'
@@ -40,7 +41,7 @@ export interface FailOptions {
    * Milliseconds until the next delivery. Default: one second, doubled with each attempt, up to 15
    * minutes.
    */
-  readonly delayMs?: number | undefined
+  readonly delayMs?: DurationInput | undefined
   /** With `false`, the job becomes a dead letter even if it has attempts left. Default: true. */
   readonly retry?: boolean | undefined
 }
@@ -121,7 +122,7 @@ export class Job<Payload = JsonData> {
     checkFlag('retry', options.retry)
     const { keys, maxAttempts } = this.context
     const backoffMs = Math.min(BACKOFF_MS * 2 ** (this.record.attempts - 1), BACKOFF_MS_MAX)
-    const delayMs = checkRange('delayMs', options.delayMs ?? backoffMs, 0, DELAY_MS_MAX)
+    const delayMs = checkDuration('delayMs', options.delayMs ?? backoffMs, 0, DELAY_MS_MAX)
     const message = truncated(failureText(error), ERROR_UNITS_MAX).toWellFormed()
     const context = await this.through(separateClient)
     const record = await withKeepTime(context, this.record)

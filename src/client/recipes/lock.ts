@@ -2,11 +2,12 @@
 import type { Client } from '../api/client.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import type { KeyInput } from '../wire/keys.ts'
+import type { DurationInput } from '../wire/times.ts'
 import { acquire } from './acquire.ts'
 import {
   checkFunction,
   checkOptions,
-  checkRange,
+  checkDuration,
   LEASE_MS_MAX,
   SIGNAL_KEYS,
   WAIT_KEYS,
@@ -26,7 +27,7 @@ export interface LockOptions {
    * wait for a dead holder this long plus the maximum clock skew, 1.25 s by default.
    * Default: 10,000.
    */
-  readonly ttlMs?: number | undefined
+  readonly ttlMs?: DurationInput | undefined
   /** The keyspace of the lock's key. Default: the `keyspace` option of `connect`. */
   readonly keyspace?: string | undefined
 }
@@ -35,7 +36,7 @@ const LOCK_KEYS = new KnownKeys<LockOptions>('the options of a lock', { ttlMs: 1
 
 export function lockKeyOf(kv: Client, name: KeyInput, options: LockOptions): LockKey {
   checkOptions(LOCK_KEYS, options)
-  const ttlMs = checkRange('ttlMs', options.ttlMs ?? TTL_MS_DEFAULT, TTL_MS_MIN, LEASE_MS_MAX)
+  const ttlMs = checkDuration('ttlMs', options.ttlMs ?? TTL_MS_DEFAULT, TTL_MS_MIN, LEASE_MS_MAX)
   return new LockKey(kv, name, ttlMs, options.keyspace)
 }
 
@@ -64,7 +65,7 @@ export class Lock {
   /** Like `acquire`, but returns `undefined` if the lock is still held after `waitMs`. */
   async tryAcquire(options: WaitOptions = {}): Promise<HeldLock | undefined> {
     checkOptions(WAIT_KEYS, options)
-    const waitMs = checkRange('waitMs', options.waitMs ?? 0, 0, Infinity)
+    const waitMs = checkDuration('waitMs', options.waitMs ?? 0, 0, Infinity)
     return acquire(this.key, undefined, waitMs, options.signal)
   }
 

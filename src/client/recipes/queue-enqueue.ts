@@ -1,12 +1,12 @@
 /** The calls that add a job: their options, and the choice of one request or a transaction. */
-import { types } from 'node:util'
 import { describeTyped } from '../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../base/errors.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 import { dataOf, documentText, type JsonData } from '../wire/documents.ts'
 import { checkText } from '../wire/texts.ts'
-import { checkRange, checkStepOptions } from './arguments.ts'
+import { dateOf, isDateInput, microsOf, type DateInput, type DurationInput } from '../wire/times.ts'
+import { checkDuration, checkStepOptions } from './arguments.ts'
 import { checkIdType, inOrder, isTaken, takeCancellation } from './queue-ids.ts'
 import type { Candidate, QueueContext } from './queue-keys.ts'
 import type { Producer, Schedule } from './queue-producer.ts'
@@ -31,14 +31,14 @@ export interface EnqueueOptions {
    * How long `id` stays taken after the job is acknowledged, in milliseconds, from 0 to ten years.
    * Default: one day.
    */
-  readonly keepIdMs?: number | undefined
+  readonly keepIdMs?: DurationInput | undefined
   /** Milliseconds from the call until the job is due, at most ten years. Default: 0. */
-  readonly delayMs?: number | undefined
+  readonly delayMs?: DurationInput | undefined
   /**
    * When the job is due by the cluster's clock, at most ten years ahead. A time in the past means
    * now. It excludes `delayMs`. Default: now.
    */
-  readonly dueAt?: Date | undefined
+  readonly dueAt?: DateInput | undefined
   /** The job is added if and only if this transaction commits. Default: none. */
   readonly tx?: Transaction | undefined
 }
@@ -77,8 +77,8 @@ export async function enqueue(
     return { id: await adding, isAdded: true }
   }
   checkId(id)
-  const { keepIdMs: keepMs } = options
-  checkRange('keepIdMs', keepMs ?? 0, 0, DELAY_MS_MAX)
+  const keep = options.keepIdMs ?? undefined
+  const keepMs = keep === undefined ? undefined : checkDuration('keepIdMs', keep, 0, DELAY_MS_MAX)
   const addIn = (within: Transaction): Promise<Enqueued> =>
     inOrder(context, within, id, async () => {
       // After a `cancel` that came too late, `enqueue` has no way to report that the job is lost.
@@ -96,14 +96,15 @@ export async function enqueue(
 
 /** @param now cluster time in microseconds */
 function scheduleOf({ delayMs, dueAt }: EnqueueOptions, now: number): Schedule {
-  if (dueAt === undefined) return { delayMs: checkRange('delayMs', delayMs ?? 0, 0, DELAY_MS_MAX) }
+  if (dueAt === undefined)
+    return { delayMs: checkDuration('delayMs', delayMs ?? 0, 0, DELAY_MS_MAX) }
   if (delayMs !== undefined) throw invalid('pass either dueAt or delayMs, not both')
-  if (!types.isDate(dueAt) || Number.isNaN(dueAt.getTime())) {
-    throw invalid(`dueAt must be a valid Date, not ${describeTyped(dueAt)}`)
+  if (!isDateInput(dueAt) || Number.isNaN(microsOf(dueAt))) {
+    throw invalid(`dueAt must be a valid Date or an instant, not ${describeTyped(dueAt)}`)
   }
-  const at = Math.max(dueAt.getTime() * 1000, 0)
+  const at = Math.max(microsOf(dueAt), 0)
   if (at - now <= DELAY_MS_MAX * 1000) return { at }
-  throw invalid(`dueAt must be at most ten years ahead, not ${dueAt.toISOString()}`)
+  throw invalid(`dueAt must be at most ten years ahead, not ${dateOf(dueAt).toISOString()}`)
 }
 
 function checkId(id: string): void {

@@ -4,10 +4,11 @@ import { KnownKeys } from '../api/options/known-keys.ts'
 import { refuseTransaction, stepOf, transactionOf } from '../api/options/transaction-option.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 import type { JsonData } from '../wire/documents.ts'
+import type { DurationInput } from '../wire/times.ts'
 import {
   checkCount,
   checkOptions,
-  checkRange,
+  checkDuration,
   checkStepOptions,
   LEASE_MS_MAX,
   WAIT_KEYS,
@@ -45,7 +46,7 @@ export interface WorkQueueOptions {
    * How long a received job is hidden from other workers, in milliseconds, from 100 to one day.
    * Default: 30,000.
    */
-  readonly visibilityTimeoutMs?: number | undefined
+  readonly visibilityTimeoutMs?: DurationInput | undefined
   /**
    * The number of deliveries after which a job that fails or times out becomes a dead letter;
    * `Infinity` for no limit. Default: 5.
@@ -95,10 +96,15 @@ export class WorkQueue<Payload = JsonData> {
     const runtime = new Runtime(kv)
     checkOptions(QUEUE_KEYS, options)
     const { visibilityTimeoutMs = VISIBILITY_MS_DEFAULT, maxAttempts = ATTEMPTS_DEFAULT } = options
-    checkRange('visibilityTimeoutMs', visibilityTimeoutMs, VISIBILITY_MS_MIN, LEASE_MS_MAX)
+    const visibilityMs = checkDuration(
+      'visibilityTimeoutMs',
+      visibilityTimeoutMs,
+      VISIBILITY_MS_MIN,
+      LEASE_MS_MAX,
+    )
     checkCount('maxAttempts', maxAttempts, Infinity)
     const keys = new QueueKeys(name, runtime.scopeOf(options.keyspace))
-    this.context = { kv, runtime, keys, visibilityMs: Math.ceil(visibilityTimeoutMs), maxAttempts }
+    this.context = { kv, runtime, keys, visibilityMs: Math.ceil(visibilityMs), maxAttempts }
     this.producer = new Producer(this.context)
     this.consumer = new Consumer(this.context, this.producer)
   }
@@ -153,7 +159,7 @@ export class WorkQueue<Payload = JsonData> {
    */
   async receive(options: WaitOptions = {}): Promise<Job<Payload> | undefined> {
     checkOptions(WAIT_KEYS, options)
-    const waitMs = checkRange('waitMs', options.waitMs ?? 0, 0, Infinity)
+    const waitMs = checkDuration('waitMs', options.waitMs ?? 0, 0, Infinity)
     return (await this.consumer.receive(waitMs, options.signal))?.job as Job<Payload> | undefined
   }
 

@@ -1,15 +1,16 @@
 /** Builds text keys whose byte order is the order of their parts. */
-import { types } from 'node:util'
 import { describeTyped } from '../../base/describe-value.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { DIGITS_MAX, orderedInteger, orderedText } from '../../model/ordered-parts.ts'
 import { checkText } from './texts.ts'
+import { dateOf, isDateInput, type DateInput } from './times.ts'
 
 /**
  * A part of a key for `orderedKey`: text, an integer, a date, or a partition tag. All keys with the
  * same first tag are in one partition.
  */
-export type KeyPart = string | number | bigint | Date | { readonly tag: string | number | bigint }
+export type KeyPart =
+  string | number | bigint | DateInput | { readonly tag: string | number | bigint }
 
 /** Ends every part. It sorts below everything that a part can contain, so `a` precedes `ab`. */
 export const END = '#'
@@ -17,8 +18,8 @@ const YEAR_MAX = 9999
 
 /**
  * Builds a key that sorts by its first part, then by its second, and so on: texts by code point,
- * integers by value and dates by time. Use one type for each position. A tag groups keys, but tags
- * themselves have no useful order.
+ * integers by value and dates by time, to the millisecond. Use one type for each position. A tag
+ * groups keys, but tags themselves have no useful order.
  *
  * Every part ends with `#`, so the key of the leading parts is the prefix of exactly the keys that
  * extend them. Text never adds a part or a tag, whatever characters it has. The encoding is stable,
@@ -37,9 +38,10 @@ export function orderedKey(...parts: readonly KeyPart[]): string {
 }
 
 function encodePart(part: unknown, what: string): string {
-  if (types.isDate(part)) {
-    const year = part.getUTCFullYear()
-    if (year >= 0 && year <= YEAR_MAX) return part.toISOString()
+  if (isDateInput(part)) {
+    const date = dateOf(part)
+    const year = date.getUTCFullYear()
+    if (year >= 0 && year <= YEAR_MAX) return date.toISOString()
     throw new RingKvError(
       'KEY_INVALID',
       `${what} must be a valid date of the years 0 to ${YEAR_MAX}`,

@@ -25,7 +25,7 @@ export function dryRunTarget(output: Output): PutTarget {
         const parts = [`${nameOfKey(key)} = ${valueCell(value)}`]
         if (keyspace !== undefined) parts.push(`in ${printable(keyspace)}`)
         if (expiry !== undefined) parts.push(`until ${formatTimestamp(expiryMicros(expiry))}`)
-        if (ttlMs !== undefined) parts.push(`for ${formatSeconds(ttlMs / 1000)}`)
+        if (ttlMs !== undefined) parts.push(`for ${formatSeconds(expiryAfter(ttlMs, 0) / 1e6)}`)
         output.line(parts.join('  '))
       }
       return Promise.resolve()

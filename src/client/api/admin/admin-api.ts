@@ -9,13 +9,14 @@ import type { AdminClient } from './admin-client.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 import { refuseTransaction } from '../options/transaction-option.ts'
 import { checkUnsigned, encodePolicy, readTime } from '../options/options.ts'
+import { millisecondsOf, type DateInput, type DurationInput } from '../../wire/times.ts'
 
 /** The rules of a keyspace that can be changed after its creation. */
 export interface KeyspaceRules {
   /** The conflict policy for writes that do not set `onConflict`. Default: `auto`. */
   readonly policy?: Policy
   /** How long superseded versions stay readable, in milliseconds; above 0. Default: one hour. */
-  readonly retentionMs?: number
+  readonly retentionMs?: DurationInput
   /** Quota for the bytes of live keys and values. Default: 0, which means no quota. */
   readonly quotaBytes?: number
 }
@@ -30,13 +31,21 @@ export interface NewKeyspace extends KeyspaceRules {
 }
 
 /** A keyspace and its rules. */
-export interface Keyspace extends Required<NewKeyspace> {
+export interface Keyspace {
   /** Unique id. A keyspace that is recreated under the same name gets a new id. */
   readonly id: number
   /** The keyspace's name. */
   readonly name: string
   /** Creation time, in microseconds since 1970. */
   readonly createdAt: number
+  /** Determines which keys share a partition, and therefore a shard. */
+  readonly partition: PartitionRule
+  /** The conflict policy for writes that do not set `onConflict`. */
+  readonly policy: Policy
+  /** How long superseded versions stay readable, in milliseconds. */
+  readonly retentionMs: number
+  /** Quota for the bytes of live keys and values; 0 means no quota. */
+  readonly quotaBytes: number
 }
 
 /** A keyspace with its usage, as last reported by the shard leaders about a second ago. */
@@ -58,11 +67,11 @@ export interface HoldOptions {
   /** The keyspace to protect. Default: all keyspaces. */
   readonly keyspace?: string
   /** The time that must stay readable: a date, or a timestamp in microseconds. Default: now. */
-  readonly at?: number | Date
+  readonly at?: number | DateInput
   /** A description that is shown to administrators; 1 to 128 characters. */
   readonly purpose: string
   /** Time to live in milliseconds, at most one hour. The hold expires unless it is renewed. */
-  readonly lifeMs: number
+  readonly lifeMs: DurationInput
 }
 
 /** A protected timestamp: garbage collection keeps every version that is visible at `at`. */
@@ -112,7 +121,7 @@ const HOLD_KEYS = new KnownKeys<HoldOptions>('a hold', {
   purpose: 1,
   lifeMs: 1,
 })
-const PARTITION_KEYS = new KnownKeys<Required<NewKeyspace>['partition']>('a partition rule', {
+const PARTITION_KEYS = new KnownKeys<PartitionRule>('a partition rule', {
   kind: 1,
   parts: 1,
   separator: 1,
@@ -211,7 +220,7 @@ export class Admin implements AsyncDisposable {
       keyspace,
       purpose,
       readAt: readTime(at),
-      lifeMs: checkUnsigned('lifeMs', lifeMs),
+      lifeMs: wholeMilliseconds('lifeMs', lifeMs),
     }
     return holdOf(await this.client.call('TakeHold', request))
   }
@@ -221,13 +230,13 @@ export class Admin implements AsyncDisposable {
    * at the latest one day after its creation.
    * @throws `NOT_FOUND` if it has expired; the history that it protected may be gone.
    */
-  renewHold(id: number, lifeMs: number): Promise<Hold>
-  async renewHold(id: number, lifeMs: number, unexpected?: unknown): Promise<Hold> {
+  renewHold(id: number, lifeMs: DurationInput): Promise<Hold>
+  async renewHold(id: number, lifeMs: DurationInput, unexpected?: unknown): Promise<Hold> {
     refuseTransaction(unexpected)
     return holdOf(
       await this.client.call('RenewHold', {
         id: checkUnsigned('id', id),
-        lifeMs: checkUnsigned('lifeMs', lifeMs),
+        lifeMs: wholeMilliseconds('lifeMs', lifeMs),
       }),
     )
   }
@@ -256,16 +265,19 @@ export class Admin implements AsyncDisposable {
   }
 }
 
-function encodeRules({
-  policy,
-  retentionMs,
-  quotaBytes,
-}: KeyspaceRules): wire.AlterKeyspaceRequest.$Properties {
+function wholeMilliseconds(name: string, duration: DurationInput): number {
+  return checkUnsigned(name, millisecondsOf(name, duration))
+}
+
+function encodeRules(rules: KeyspaceRules): wire.AlterKeyspaceRequest.$Properties {
+  const { policy, retentionMs: retention, quotaBytes } = rules
+  const retentionMs =
+    retention === undefined ? undefined : wholeMilliseconds('retentionMs', retention)
   // On the wire, 0 would select the default.
   if (retentionMs === 0) throw invalid('retentionMs must be above 0')
   return {
     ...(policy !== undefined && { policy: encodePolicy(policy) }),
-    ...(retentionMs !== undefined && { retentionMs: checkUnsigned('retentionMs', retentionMs) }),
+    ...(retentionMs !== undefined && { retentionMs }),
     ...(quotaBytes !== undefined && { quotaBytes: checkUnsigned('quotaBytes', quotaBytes) }),
   }
 }

@@ -3,6 +3,7 @@ import type { FieldType } from '../../../model/collections.ts'
 import type { TypedField } from '../admin/collections.ts'
 import type { MergeRule } from '../options/options.ts'
 import type { IndexValue, QueryFilter } from '../reads/query.ts'
+import type { DateInput } from '../../wire/times.ts'
 
 type Escaped<Name> = Replaced<Replaced<`${Name & (string | number)}`, '~', '~0'>, '/', '~1'>
 
@@ -65,7 +66,7 @@ type TypedFieldOf<T, Path> = Path extends string
   : never
 
 /** An object may have a `toJSON`, and so suits any type. */
-type TypesFor<Value> = Value extends string | Date
+type TypesFor<Value> = Value extends string | DateInput
   ? 'string' | 'time'
   : Value extends number | bigint
     ? 'number'
@@ -141,7 +142,7 @@ interface BoundByType {
   /** `false` sorts first. */
   boolean: boolean
   /** A string must be ISO 8601. */
-  time: Date | string
+  time: DateInput | string
 }
 
 /** The options that form a range. */

@@ -11,6 +11,7 @@ import {
   type ReadOptions,
   type WriteOptions,
 } from './options.ts'
+import { millisecondsOf, type DurationInput } from '../../wire/times.ts'
 
 /** No list has this many elements, so larger counts and positions are clamped to it. */
 const POSITION_MAX = 2 ** 31 - 1
@@ -36,7 +37,7 @@ export interface ListPopOptions extends WriteOptions, PopEnd {
    * How long to wait for an element if the list is empty, in milliseconds; may be `Infinity`. It
    * does not count toward `timeoutMs`. Default: 0.
    */
-  readonly waitMs?: number
+  readonly waitMs?: DurationInput
 }
 
 /** Options of `listWait`. */
@@ -44,7 +45,7 @@ export interface ListWaitOptions extends KeyspaceOptions {
   /**
    * How long to wait, in milliseconds. It does not count toward `timeoutMs`. Default: `Infinity`.
    */
-  readonly waitMs?: number
+  readonly waitMs?: DurationInput
 }
 
 /** A range of a list, as for `Array.prototype.slice`. A negative position counts from the end. */
@@ -113,8 +114,9 @@ export function rangeRequest(
   return { keyspace, key: keyBytes(key), start, end: end ?? null }
 }
 
-export function checkWait(waitMs: number): number {
-  if (typeof waitMs === 'number' && waitMs >= 0) return waitMs
+export function checkWait(wait: DurationInput): number {
+  const waitMs = millisecondsOf('waitMs', wait)
+  if (waitMs >= 0) return waitMs
   throw invalid(`waitMs must be a number of at least 0, not ${describeTyped(waitMs)}`)
 }
 

@@ -1,5 +1,5 @@
 /** Options of the client and its calls, with their defaults, validation and wire encoding. */
-import { inspect, types } from 'node:util'
+import { inspect } from 'node:util'
 import { invalid } from '../../../base/errors.ts'
 import { describeTyped, describeValue } from '../../../base/describe-value.ts'
 import { WIRE_POLICIES } from '../../../net/wire/policy-codec.ts'
@@ -8,6 +8,13 @@ import { actorProblem } from '../../../versions/actor.ts'
 import { timeUnitProblem } from '../../../versions/expiry.ts'
 import { POLICIES, type Policy } from '../../../versions/version.ts'
 import { keyspaceName } from '../../wire/keys.ts'
+import {
+  isDateInput,
+  microsOf,
+  millisecondsOf,
+  type DateInput,
+  type DurationInput,
+} from '../../wire/times.ts'
 import type { LoginOptions } from '../connection/login-options.ts'
 import type { ClientFiles } from '../connection/tls.ts'
 import { WRITE_TIMEOUT_MS_MAX } from '../../../base/operation-ids.ts'
@@ -25,9 +32,9 @@ export interface ConnectOptions extends LoginOptions {
    * Default timeout of each call, in milliseconds, including retries; at most 570,000.
    * Default: 10,000.
    */
-  readonly timeoutMs?: number
+  readonly timeoutMs?: DurationInput
   /** Timeout of `connect` itself, in milliseconds. Default: `timeoutMs`. */
-  readonly connectTimeoutMs?: number
+  readonly connectTimeoutMs?: DurationInput
   /** The keyspace of calls that do not specify one. Default: `default`. */
   readonly keyspace?: string
   /**
@@ -56,7 +63,7 @@ export interface CallOptions {
   /**
    * Timeout of the call in milliseconds, including retries. Default: the `timeoutMs` of `connect`.
    */
-  readonly timeoutMs?: number
+  readonly timeoutMs?: DurationInput
   /**
    * Aborts the call, which then rejects with the signal's reason. A write that was already sent
    * rejects with `OUTCOME_UNKNOWN` instead, because it may have taken effect.
@@ -91,14 +98,14 @@ export interface ReadOptions extends KeyspaceOptions {
    * A `Date` has only millisecond precision, so use a timestamp to address one version exactly. A
    * number that is evidently in seconds or milliseconds is rejected.
    */
-  readonly at?: number | Date
+  readonly at?: number | DateInput
   /** The consistency level. Default: `strict`. */
   readonly consistency?: Consistency
   /**
    * For `stale` reads only: the maximum age of the data in milliseconds, by the serving node's
    * clock. Default: 10,000.
    */
-  readonly maxStalenessMs?: number
+  readonly maxStalenessMs?: DurationInput
   /**
    * The minimum timestamp of a `snapshot` or `stale` read, in microseconds. Pass a timestamp that
    * another client read or wrote to observe at least that state. Default: the timestamp of this
@@ -125,7 +132,7 @@ export interface IncrementOptions extends WriteOptions {
    * Time to live in milliseconds if this increment creates the value. An existing value keeps its
    * expiry. Default: none.
    */
-  readonly ttlMs?: number
+  readonly ttlMs?: DurationInput
 }
 
 /**
@@ -172,12 +179,12 @@ export interface PutOptions extends OverwriteOptions {
    * Time to live in milliseconds of cluster time; above 0. It counts from the write's timestamp.
    * Default: the value never expires.
    */
-  readonly ttlMs?: number
+  readonly ttlMs?: DurationInput
   /**
-   * Absolute expiry time: a `Date`, or microseconds since 1970. A number that is evidently in
+   * Absolute expiry time: a date, or microseconds since 1970. A number that is evidently in
    * seconds or milliseconds is rejected. Cannot be combined with `ttlMs`. Default: never.
    */
-  readonly expiry?: number | Date
+  readonly expiry?: number | DateInput
   /**
    * With `ownDots`: keep the expiry of the stored value. `expiry` then applies only if the key has
    * no value. Default: false.
@@ -202,7 +209,7 @@ export interface ClientDefaults {
 export function resolveConnectOptions(options: ConnectOptions): ClientDefaults {
   const actor = actorOf(options)
   const timeoutMs = checkTimeout(options.timeoutMs ?? TIMEOUT_MS_DEFAULT)
-  const connectTimeoutMs = checkTimeout(options.connectTimeoutMs ?? timeoutMs)
+  const connectTimeoutMs = checkTimeout(options.connectTimeoutMs ?? timeoutMs, 'connectTimeoutMs')
   return { actor, timeoutMs, connectTimeoutMs, keyspace: keyspaceName(options.keyspace ?? '') }
 }
 
@@ -222,9 +229,10 @@ export function actorField(options: ActorOption): { actor: string } | undefined 
 }
 
 /** Throws `INVALID_ARGUMENT` unless positive and short enough for an operation id to outlive it. */
-export function checkTimeout(timeoutMs: number): number {
+export function checkTimeout(timeout: DurationInput, name = 'timeoutMs'): number {
+  const timeoutMs = millisecondsOf(name, timeout)
   if (!(timeoutMs > 0 && timeoutMs <= WRITE_TIMEOUT_MS_MAX)) {
-    throw invalid(`timeoutMs must be above 0 and at most ${WRITE_TIMEOUT_MS_MAX}, not ${timeoutMs}`)
+    throw invalid(`${name} must be above 0 and at most ${WRITE_TIMEOUT_MS_MAX}, not ${timeoutMs}`)
   }
   return timeoutMs
 }
@@ -232,10 +240,10 @@ export function checkTimeout(timeoutMs: number): number {
 /** Encodes a read time: 0 = now. Throws `INVALID_ARGUMENT` for anything but a time after 1970. */
 export function readTime(at: ReadOptions['at']): number {
   if (at === undefined) return 0
-  const micros = types.isDate(at) ? at.getTime() * 1000 : at
+  const micros = isDateInput(at) ? microsOf(at) : at
   if (Number.isSafeInteger(micros) && micros > 0) return checkUnit('at', micros)
   throw invalid(
-    `at must be a Date after 1970, or a number of whole microseconds, not ${inspect(at)}`,
+    `at must be a Date or an instant after 1970, or a number of whole microseconds, not ${inspect(at)}`,
   )
 }
 
@@ -252,13 +260,14 @@ const STALENESS_MS_MAX = 2 ** 32 - 1
  * write.
  */
 export function encodeConsistency(
-  { consistency = 'strict', maxStalenessMs = 0, floor = 0 }: ReadOptions,
+  { consistency = 'strict', maxStalenessMs: staleness = 0, floor = 0 }: ReadOptions,
   ownWrites: number,
 ): { consistency?: wire.Consistency; maxStalenessMs?: number; floor?: number } {
   if (!Object.hasOwn(CONSISTENCIES, consistency)) {
     const known = Object.keys(CONSISTENCIES).join(', ')
     throw invalid(`a consistency must be one of ${known}, not ${consistency as string}`)
   }
+  const maxStalenessMs = millisecondsOf('maxStalenessMs', staleness)
   if (maxStalenessMs !== 0 && consistency !== 'stale') {
     throw invalid('maxStalenessMs is for stale reads only')
   }

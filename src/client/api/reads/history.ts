@@ -7,6 +7,7 @@ import { decodeClock, type VectorClock } from '../../wire/clocks.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 import { readTime, type KeyspaceOptions } from '../options/options.ts'
 import { decodeValue, type Value } from '../../wire/values.ts'
+import type { DateInput } from '../../wire/times.ts'
 
 const VERSIONS_MAX = 100
 
@@ -17,7 +18,7 @@ export interface HistoryOptions extends KeyspaceOptions {
   /**
    * Return only versions written at or before this date or timestamp (microseconds). Default: now.
    */
-  readonly at?: number | Date
+  readonly at?: number | DateInput
 }
 
 /** One version of a key. */

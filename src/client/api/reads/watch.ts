@@ -29,6 +29,7 @@ import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
 import { decodeKeyedRow, type KeyedEntry, type WireRow } from '../../wire/entries.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
+import { millisecondsOf, type DurationInput } from '../../wire/times.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { checkTimestamp, flagOf } from '../options/options.ts'
 import { boundBytes } from './scan-request.ts'
@@ -69,7 +70,7 @@ export interface WatchOptions {
    * How often idle shards advance the resolved timestamp, from 1,000 to 30,000 ms. Each time costs
    * a log entry in every idle shard that the watch covers. Default: 30,000.
    */
-  readonly progressIntervalMs?: number
+  readonly progressIntervalMs?: DurationInput
   /** Ends the watch, which then throws the signal's reason. */
   readonly signal?: AbortSignal
 }
@@ -486,8 +487,9 @@ function watchRequest(core: ClientCore, options: Options): Request {
   }
 }
 
-function progressRequest({ progressIntervalMs: ms }: WatchOptions): Partial<Request> {
-  if (ms === undefined) return {}
+function progressRequest({ progressIntervalMs }: WatchOptions): Partial<Request> {
+  if (progressIntervalMs === undefined) return {}
+  const ms = millisecondsOf('progressIntervalMs', progressIntervalMs)
   if (Number.isInteger(ms) && ms >= PROGRESS_INTERVAL_MS_MIN && ms <= PROGRESS_INTERVAL_MS_MAX)
     return { progressIntervalMs: ms }
   throw invalid(

@@ -4,6 +4,7 @@ import { keyBytes } from '../../../base/ids.ts'
 import { decodeValue, type AnyValueInput, type Value } from '../../wire/values.ts'
 import type { Entry } from '../../wire/entries.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
+import type { DurationInput } from '../../wire/times.ts'
 import type { ClientCore } from '../client-core.ts'
 import { anyReplicaOf, readTime, type ReadOptions, type WriteOptions } from '../options/options.ts'
 import { transact } from '../transactions/transact.ts'
@@ -18,7 +19,7 @@ export type Reading<V = Value> = Entry<V | undefined>
 /** Options of `update`. */
 export interface UpdateOptions extends WriteOptions {
   /** Time to live of the new value, in milliseconds. Default: the key keeps its expiry. */
-  readonly ttlMs?: number
+  readonly ttlMs?: DurationInput
 }
 
 /** See `RingKvClient.read`. */
@@ -71,7 +72,7 @@ export function updateIn<V>(
   key: KeyInput,
   change: (value: V | undefined) => V | Promise<V>,
   keyspace: string,
-  ttlMs: number | undefined,
+  ttlMs: DurationInput | undefined,
 ): Promise<V> {
   let runs = 0
   return tx.edit({ keyspace, key: toKey(key) }, async (isOvertaken) => {
