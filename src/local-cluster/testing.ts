@@ -17,7 +17,7 @@ import { planTestCluster } from './test-plan.ts'
 /** Options of `startTestCluster`. */
 export interface TestClusterOptions {
   /** The number of nodes. Default: 1. */
-  readonly nodes?: 1 | 3
+  readonly nodes?: 1 | 3 | undefined
 }
 
 /** A running test cluster. It does not keep the process alive, and ends with it. */

@@ -22,9 +22,9 @@ export interface ConflictWords {
   /** How to select the policy that merges automatically where possible. */
   readonly merge: string
   /** How to give the rule `counter` to an integer field. Used only without `withRules`. */
-  readonly byRule?: string
+  readonly byRule?: string | undefined
   /** Formats merge rules, given as pairs of a path and a rule, as the option of a write. */
-  readonly withRules?: (rules: readonly (readonly [string, string])[]) => string
+  readonly withRules?: ((rules: readonly (readonly [string, string])[]) => string) | undefined
   /** How to retrieve a truncated value. A command or phrase that follows "full value:". */
   readonly rest: string
 }

@@ -77,7 +77,7 @@ export class ClientCore {
   }
 
   /** The canonical name of the keyspace that a call addresses. */
-  keyspaceOf(options: { readonly keyspace?: string }): string {
+  keyspaceOf(options: { readonly keyspace?: string | undefined }): string {
     return keyspaceOr(options, this.defaults.keyspace)
   }
 

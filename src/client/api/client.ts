@@ -728,7 +728,7 @@ export class Client implements AsyncDisposable {
    */
   batchPut(
     entries: Iterable<BatchEntry<AnyValueInput>>,
-    options?: BatchOptions & { readonly settled?: false },
+    options?: BatchOptions & { readonly settled?: false | undefined },
   ): Promise<WriteResult[]>
   batchPut(
     entries: Iterable<BatchEntry<AnyValueInput>>,

@@ -57,11 +57,11 @@ export function toKeyBound(input: KeyInput, what: string): Key {
 /** A range of keys, selected by a prefix or by bounds. Without either, all keys. */
 export interface KeyRange {
   /** Only keys with this prefix. Cannot be combined with `start` or `end`. */
-  readonly prefix?: KeyInput
+  readonly prefix?: KeyInput | undefined
   /** Inclusive lower bound of the keys. Default: none. */
-  readonly start?: KeyInput
+  readonly start?: KeyInput | undefined
   /** Exclusive upper bound of the keys. Default: none. */
-  readonly end?: KeyInput
+  readonly end?: KeyInput | undefined
 }
 
 /**

@@ -14,11 +14,11 @@ import { millisecondsOf, type DateInput, type DurationInput } from '../../wire/t
 /** The rules of a keyspace that can be changed after its creation. */
 export interface KeyspaceRules {
   /** The conflict policy for writes that do not set `onConflict`. Default: `auto`. */
-  readonly policy?: Policy
+  readonly policy?: Policy | undefined
   /** How long superseded versions stay readable, in milliseconds; above 0. Default: one hour. */
-  readonly retentionMs?: DurationInput
+  readonly retentionMs?: DurationInput | undefined
   /** Quota for the bytes of live keys and values. Default: 0, which means no quota. */
-  readonly quotaBytes?: number
+  readonly quotaBytes?: number | undefined
 }
 
 /** The rules of a new keyspace. */
@@ -27,7 +27,7 @@ export interface NewKeyspace extends KeyspaceRules {
    * Determines which keys share a partition, and therefore a shard. It cannot be changed later.
    * Default: `{ kind: 'key' }`, where each key is its own partition.
    */
-  readonly partition?: PartitionRule
+  readonly partition?: PartitionRule | undefined
 }
 
 /** A keyspace and its rules. */
@@ -65,9 +65,9 @@ export interface KeyspaceUsage extends Keyspace {
 /** Options of `takeHold`. */
 export interface HoldOptions {
   /** The keyspace to protect. Default: all keyspaces. */
-  readonly keyspace?: string
+  readonly keyspace?: string | undefined
   /** The time that must stay readable: a date, or a timestamp in microseconds. Default: now. */
-  readonly at?: number | DateInput
+  readonly at?: number | DateInput | undefined
   /** A description that is shown to administrators; 1 to 128 characters. */
   readonly purpose: string
   /** Time to live in milliseconds, at most one hour. The hold expires unless it is renewed. */

@@ -40,28 +40,28 @@ export interface DefineCollectionOptions extends KeyspaceOptions {
    * The rules for every write with a context, after the write's own. They replace the stored rules.
    * Default: the stored rules stay.
    */
-  readonly merge?: MergeRules
+  readonly merge?: MergeRules | undefined
   /**
    * A `merge` that the collection has had before is taken for that of an earlier version of the
    * application, and removes or changes no stored rule. This applies it nevertheless.
    * Default: false.
    */
-  readonly replaceMerge?: boolean
+  readonly replaceMerge?: boolean | undefined
   /**
    * Accept a new prefix or pointer that looks like a mistake, such as `user:*` or `/at desc`.
    * Default: false.
    */
-  readonly exactNames?: boolean
+  readonly exactNames?: boolean | undefined
   /**
    * Indexes by name, at most 16. Each has 1 to 4 fields, as JSON Pointers. One field may contain
    * `*`, which indexes every element. Stored indexes that are not listed stay. Default: none.
    */
-  readonly indexes?: Readonly<Record<string, readonly string[]>>
+  readonly indexes?: Readonly<Record<string, readonly string[]>> | undefined
   /**
    * Wait until every node that is up has built the listed indexes. Only `signal` limits the wait.
    * Default: false.
    */
-  readonly wait?: boolean
+  readonly wait?: boolean | undefined
 }
 
 /** The stored definition of a collection. */

@@ -54,13 +54,13 @@ export interface CollectionDefinition<T, Indexes = IndexesOf<T>> extends Omit<
    * The rules for every write with a context, after the write's own. They replace the stored rules.
    * Default: the stored rules stay.
    */
-  readonly merge?: MergeRulesOf<T>
+  readonly merge?: MergeRulesOf<T> | undefined
   /**
    * Indexes by name, at most 16. Each has 1 to 4 fields, each a JSON Pointer or `{ path, type }`.
    * One field may contain `*`, which indexes every element. Other stored indexes stay.
    * Default: none.
    */
-  readonly indexes?: Indexes
+  readonly indexes?: Indexes | undefined
 }
 
 /** A document of a collection, with its id. */
@@ -78,9 +78,9 @@ export interface CollectionPage<T> extends QueryPage<T> {
 /** Options of `Collection.list`. */
 export interface CollectionListOptions extends CallOptions, PartitionOption, TransactionOption {
   /** Maximum number of rows, at most 10,000. Default: 100. */
-  readonly limit?: number
+  readonly limit?: number | undefined
   /** Descending order. Default: false. */
-  readonly reverse?: boolean
+  readonly reverse?: boolean | undefined
   /**
    * The `cursor` of the previous page. Repeat its `partition` and `reverse`. Default: the first
    * page.
@@ -98,7 +98,7 @@ export interface CollectionWatchOptions
   /** Watch only this document. Default: all. */
   readonly id?: string
   /** First deliver the current documents, and then a `synced` event. Default: false. */
-  readonly initial?: boolean
+  readonly initial?: boolean | undefined
 }
 
 /** An event of `Collection.watch`, distinguished by `type`. */

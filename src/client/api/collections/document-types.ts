@@ -97,6 +97,7 @@ export type ChangesOf<T> = T extends JsonLeaf | readonly unknown[]
     ? {
         readonly [Name in keyof T]?:
           | ChangesOf<T[Name]>
+          | undefined
           | (string extends Name ? null : undefined extends T[Name] ? null : never)
       }
     : T

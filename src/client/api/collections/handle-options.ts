@@ -9,7 +9,7 @@ type WithoutKeyspace<Options> = Omit<Options, 'keyspace'>
 
 /** The options of a put, with merge rules for the fields of `T`. */
 export type PutOptionsOf<T> = Omit<PutOptions, 'keyspace' | 'merge'> & {
-  readonly merge?: MergeRulesOf<T>
+  readonly merge?: MergeRulesOf<T> | undefined
 }
 
 /**
@@ -17,7 +17,7 @@ export type PutOptionsOf<T> = Omit<PutOptions, 'keyspace' | 'merge'> & {
  * subtype of the call's other options, so that one wrapper can pass on both.
  */
 type InTransaction<Options, Refused extends string = never> = WithoutKeyspace<Options> &
-  Partial<Record<Refused | 'timeoutMs' | 'signal' | 'actor', never>> & {
+  Partial<Record<Refused | 'timeoutMs' | 'signal' | 'actor', undefined>> & {
     /** The call is a step of this transaction. With `undefined`, it runs on its own. */
     readonly tx: Transaction | undefined
   }

@@ -13,11 +13,11 @@ import { LiveQuery } from './live-query.ts'
 /** Options of `Collection.watchQuery`. */
 export interface WatchQueryOptions extends QueryFilter, PartitionOption {
   /** Descending order. Default: false. */
-  readonly reverse?: boolean
+  readonly reverse?: boolean | undefined
   /** Maximum number of rows, at most 10,000. Default: 100. */
-  readonly limit?: number
+  readonly limit?: number | undefined
   /** Ends the live query, which then throws the signal's reason. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 /** A result of `Collection.watchQuery`, and how it differs from the previous one. */

@@ -32,11 +32,11 @@ export interface PatchOptions extends WriteOptions {
    * Do not return the new document, which costs more than the patch itself if the document is
    * large. Default: false.
    */
-  readonly omitValue?: boolean
+  readonly omitValue?: boolean | undefined
   /**
    * Fail with `NOT_FOUND` if the key has no value, instead of patching `{}`. Default: false.
    */
-  readonly ifExists?: boolean
+  readonly ifExists?: boolean | undefined
 }
 
 /** The key of an option of a put or delete that only `OfflineSession` sets. */

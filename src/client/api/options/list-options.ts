@@ -22,13 +22,13 @@ export interface ListEditOptions extends WriteOptions {
    * Do not return the new list, which costs more than the edit itself if the list is long. Default:
    * false.
    */
-  readonly omitValue?: boolean
+  readonly omitValue?: boolean | undefined
 }
 
 /** The end of a list that a pop takes from. */
 export interface PopEnd {
   /** The end to take from. Default: `front`, which with `listAppend` makes a FIFO queue. */
-  readonly from?: 'front' | 'back'
+  readonly from?: 'front' | 'back' | undefined
 }
 
 /** Options of `listPop` and `listPopMany`. */
@@ -37,7 +37,7 @@ export interface ListPopOptions extends WriteOptions, PopEnd {
    * How long to wait for an element if the list is empty, in milliseconds; may be `Infinity`. It
    * does not count toward `timeoutMs`. Default: 0.
    */
-  readonly waitMs?: DurationInput
+  readonly waitMs?: DurationInput | undefined
 }
 
 /** Options of `listWait`. */
@@ -45,15 +45,15 @@ export interface ListWaitOptions extends KeyspaceOptions {
   /**
    * How long to wait, in milliseconds. It does not count toward `timeoutMs`. Default: `Infinity`.
    */
-  readonly waitMs?: DurationInput
+  readonly waitMs?: DurationInput | undefined
 }
 
 /** A range of a list, as for `Array.prototype.slice`. A negative position counts from the end. */
 export interface ListPositions {
   /** Position of the first element. Default: 0. */
-  readonly start?: number
+  readonly start?: number | undefined
   /** Position after the last element. Default: the length of the list. */
-  readonly end?: number
+  readonly end?: number | undefined
 }
 
 /** Options of `listRange`. */

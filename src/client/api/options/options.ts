@@ -27,16 +27,16 @@ export interface ConnectOptions extends LoginOptions {
    * Name of this client, at most 64 bytes. It is recorded as the author of the versions that the
    * client writes, and names its offline edits in vector clocks. Default: none.
    */
-  readonly actor?: string
+  readonly actor?: string | undefined
   /**
    * Default timeout of each call, in milliseconds, including retries; at most 570,000.
    * Default: 10,000.
    */
-  readonly timeoutMs?: DurationInput
+  readonly timeoutMs?: DurationInput | undefined
   /** Timeout of `connect` itself, in milliseconds. Default: `timeoutMs`. */
-  readonly connectTimeoutMs?: DurationInput
+  readonly connectTimeoutMs?: DurationInput | undefined
   /** The keyspace of calls that do not specify one. Default: `default`. */
-  readonly keyspace?: string
+  readonly keyspace?: string | undefined
   /**
    * Paths of the TLS files for a secure cluster: `ca`, and for mTLS the user's `certificate` and
    * `key`. With a password or a token, `ca` is enough. The files are reread before each connection,
@@ -49,7 +49,7 @@ export interface ConnectOptions extends LoginOptions {
    */
   readonly clusterId?: string | undefined
   /** Aborts `connect`. It has no effect on later calls. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 /** Options of `RingKv.connectAdmin`. */
@@ -63,18 +63,18 @@ export interface CallOptions {
   /**
    * Timeout of the call in milliseconds, including retries. Default: the `timeoutMs` of `connect`.
    */
-  readonly timeoutMs?: DurationInput
+  readonly timeoutMs?: DurationInput | undefined
   /**
    * Aborts the call, which then rejects with the signal's reason. A write that was already sent
    * rejects with `OUTCOME_UNKNOWN` instead, because it may have taken effect.
    */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 /** Options of a call that addresses one keyspace. */
 export interface KeyspaceOptions extends CallOptions {
   /** The keyspace to use. Default: the `keyspace` option of `connect`. */
-  readonly keyspace?: string
+  readonly keyspace?: string | undefined
 }
 
 /**
@@ -98,20 +98,20 @@ export interface ReadOptions extends KeyspaceOptions {
    * A `Date` has only millisecond precision, so use a timestamp to address one version exactly. A
    * number that is evidently in seconds or milliseconds is rejected.
    */
-  readonly at?: number | DateInput
+  readonly at?: number | DateInput | undefined
   /** The consistency level. Default: `strict`. */
-  readonly consistency?: Consistency
+  readonly consistency?: Consistency | undefined
   /**
    * For `stale` reads only: the maximum age of the data in milliseconds, by the serving node's
    * clock. Default: 10,000.
    */
-  readonly maxStalenessMs?: DurationInput
+  readonly maxStalenessMs?: DurationInput | undefined
   /**
    * The minimum timestamp of a `snapshot` or `stale` read, in microseconds. Pass a timestamp that
    * another client read or wrote to observe at least that state. Default: the timestamp of this
    * client's last write, which the read always includes.
    */
-  readonly floor?: number
+  readonly floor?: number | undefined
 }
 
 /** Names the author of a call's writes. */
@@ -120,7 +120,7 @@ export interface ActorOption {
    * The author to record, at most 64 bytes. Default: the `actor` option of
    * `connect`.
    */
-  readonly actor?: string
+  readonly actor?: string | undefined
 }
 
 /** Options of a write. */
@@ -132,7 +132,7 @@ export interface IncrementOptions extends WriteOptions {
    * Time to live in milliseconds if this increment creates the value. An existing value keeps its
    * expiry. Default: none.
    */
-  readonly ttlMs?: DurationInput
+  readonly ttlMs?: DurationInput | undefined
 }
 
 /**
@@ -161,40 +161,40 @@ export interface OverwriteOptions extends WriteOptions {
    * a conflict, which `onConflict` resolves or rejects. Default: none, which overwrites
    * unconditionally.
    */
-  readonly context?: Uint8Array
+  readonly context?: Uint8Array | undefined
   /**
    * Increasing counters of this client's own edits made offline on top of `context`. Requires the
    * `actor` option of `connect`. `OfflineSession` does not use them. Default: none.
    */
-  readonly ownDots?: Iterable<number>
+  readonly ownDots?: Iterable<number> | undefined
   /** The conflict policy for this write. Default: the keyspace's policy. */
-  readonly onConflict?: Policy
+  readonly onConflict?: Policy | undefined
 }
 
 /** Options of `put`. */
 export interface PutOptions extends OverwriteOptions {
   /** Fail with `CONFLICT`, reason `EXISTS`, if the key has a value. Default: false. */
-  readonly ifAbsent?: boolean
+  readonly ifAbsent?: boolean | undefined
   /**
    * Time to live in milliseconds of cluster time; above 0. It counts from the write's timestamp.
    * Default: the value never expires.
    */
-  readonly ttlMs?: DurationInput
+  readonly ttlMs?: DurationInput | undefined
   /**
    * Absolute expiry time: a date, or microseconds since 1970. A number that is evidently in
    * seconds or milliseconds is rejected. Cannot be combined with `ttlMs`. Default: never.
    */
-  readonly expiry?: number | DateInput
+  readonly expiry?: number | DateInput | undefined
   /**
    * With `ownDots`: keep the expiry of the stored value. `expiry` then applies only if the key has
    * no value. Default: false.
    */
-  readonly keepExpiry?: boolean
+  readonly keepExpiry?: boolean | undefined
   /**
    * For a document: how to merge the fields that both sides changed. For an integer,
    * `{ '': 'counter' }` adds up both changes. Default: no rules.
    */
-  readonly merge?: MergeRules
+  readonly merge?: MergeRules | undefined
 }
 
 /** The connection's options, validated and with defaults applied. */

@@ -22,7 +22,7 @@ type Partition = Required<PartitionOption>['partition']
 /** The same choice as the option of a scan, or the field of a request. */
 export function partitionField(
   core: ClientCore,
-  options: PartitionOption & { readonly keyspace?: string },
+  options: PartitionOption & { readonly keyspace?: string | undefined },
 ): { readonly partitionOf?: Uint8Array } {
   const { partition } = options
   if (partition === undefined) {

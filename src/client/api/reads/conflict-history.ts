@@ -20,12 +20,12 @@ export interface ConflictHistory {
 /** Options of `conflicts`. */
 export interface ConflictsOptions extends KeyspaceOptions {
   /** Maximum number of conflicts to return, newest first; at most 1,000. Default: 20. */
-  readonly limit?: number
+  readonly limit?: number | undefined
   /**
    * Return only the conflict logged at this timestamp (`LoggedConflict.at`), with untruncated
    * values if history still has them. Default: all conflicts.
    */
-  readonly at?: number
+  readonly at?: number | undefined
 }
 
 const LIMIT_MAX = 1000

@@ -16,7 +16,7 @@ const WATCH_CHECK_MS = 500
 
 /** The options of a call that has been accepted. */
 interface Selection extends PartitionOption, KeyspaceOptions {
-  readonly prefix?: KeyInput
+  readonly prefix?: KeyInput | undefined
   /** In place of `prefix`. */
   readonly collection?: string
 }

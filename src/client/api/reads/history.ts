@@ -14,11 +14,11 @@ const VERSIONS_MAX = 100
 /** Options of `history`. */
 export interface HistoryOptions extends KeyspaceOptions {
   /** Maximum number of versions to return, newest first; 1 to 100. Default: 20. */
-  readonly limit?: number
+  readonly limit?: number | undefined
   /**
    * Return only versions written at or before this date or timestamp (microseconds). Default: now.
    */
-  readonly at?: number | DateInput
+  readonly at?: number | DateInput | undefined
 }
 
 /** One version of a key. */

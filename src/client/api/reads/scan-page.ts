@@ -13,7 +13,7 @@ const PAGE_BYTES = 4 << 20
 /** Options of `scanPage`. `timeoutMs` applies to each request that the page takes. */
 export interface ScanPageOptions extends ScanRange {
   /** Maximum number of rows, at most 10,000. It may differ from page to page. Default: 100. */
-  readonly limit?: number
+  readonly limit?: number | undefined
   /**
    * The `cursor` of the previous page. Repeat that page's `prefix`, `start`, `end`, `partitionOf`
    * and `reverse`. Default, or if empty: the first page.

@@ -25,11 +25,11 @@ export type ScanResponse = wire.ScanResponse.$Properties
  */
 export interface ScanRange extends ReadOptions {
   /** Only keys with this prefix. Default: any. */
-  readonly prefix?: KeyInput
+  readonly prefix?: KeyInput | undefined
   /** Inclusive lower bound of the keys. Default: none. */
-  readonly start?: KeyInput
+  readonly start?: KeyInput | undefined
   /** Exclusive upper bound of the keys. Default: none. */
-  readonly end?: KeyInput
+  readonly end?: KeyInput | undefined
   /**
    * Only keys that follow this one in the direction of the scan. Pass the last key of a page to get
    * the next one from a new snapshot: its `keyBytes`, because `key` is escaped if it is not UTF-8.
@@ -40,11 +40,11 @@ export interface ScanRange extends ReadOptions {
    * Only the partition of this key, in key order. A prefix that contains a complete `{tag}` selects
    * its partition by itself. Default: all partitions.
    */
-  readonly partitionOf?: KeyInput
+  readonly partitionOf?: KeyInput | undefined
   /** Descending key order; `start` and `end` keep their meaning. Default: false. */
-  readonly reverse?: boolean
+  readonly reverse?: boolean | undefined
   /** Do not fetch values; `value` is then an empty string. Default: false. */
-  readonly keysOnly?: boolean
+  readonly keysOnly?: boolean | undefined
 }
 
 /** @param keyOrder request key order across partitions, and cursors of that kind */
@@ -87,7 +87,7 @@ export function isReverse({ reverse = false }: Pick<ScanRange, 'reverse'>): bool
 
 /** Whether the scan must ask for key order. A scan of one partition has that order anyway. */
 export function needsKeyOrder(
-  options: ScanRange & { readonly order?: unknown; readonly limit?: number },
+  options: ScanRange & { readonly order?: unknown; readonly limit?: number | undefined },
 ): boolean {
   const { order, prefix, start, end, limit } = options
   if (order !== undefined && order !== 'key' && order !== 'ring') {

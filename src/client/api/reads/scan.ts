@@ -33,11 +33,11 @@ export interface ScanOptions extends ScanRange {
    * and then by key, which reads a large range faster. Default: `key` if there is a bound, a
    * `limit` or `reverse`, and otherwise `ring`.
    */
-  readonly order?: 'key' | 'ring'
+  readonly order?: 'key' | 'ring' | undefined
   /** Stop after this many rows. In ring order they are arbitrary ones. Default: no limit. */
-  readonly limit?: number
+  readonly limit?: number | undefined
   /** Rows per page, at most 10,000. Up to four pages are prefetched. Default: 1,000. */
-  readonly pageRows?: number
+  readonly pageRows?: number | undefined
 }
 
 /** Where a page starts. */

@@ -41,38 +41,38 @@ import { checkPartition } from './partition-bounds.ts'
  */
 export interface WatchOptions {
   /** The keyspace to watch. Default: the `keyspace` option of `connect`. */
-  readonly keyspace?: string
+  readonly keyspace?: string | undefined
   /** Watch only this key. */
-  readonly key?: KeyInput
+  readonly key?: KeyInput | undefined
   /** Watch only keys with this prefix. */
-  readonly prefix?: KeyInput
+  readonly prefix?: KeyInput | undefined
   /** Inclusive lower bound of the watched keys. Default: none. */
-  readonly start?: KeyInput
+  readonly start?: KeyInput | undefined
   /** Exclusive upper bound of the watched keys. Default: none. */
-  readonly end?: KeyInput
+  readonly end?: KeyInput | undefined
   /**
    * Watch only the partition of this key, which involves a single shard. Cannot be combined with
    * `key`. Default: all partitions.
    */
-  readonly partitionOf?: KeyInput
+  readonly partitionOf?: KeyInput | undefined
   /**
    * Where to start: the resume `token` of an event, or a timestamp in microseconds, such as that of
    * a write, after which changes are delivered. A number that is evidently in seconds or
    * milliseconds is rejected. Default: the time of the call.
    */
-  readonly from?: Uint8Array | number
+  readonly from?: Uint8Array | number | undefined
   /**
    * Also deliver `progress` events with the resolved timestamp, about once a second. Default:
    * true if `progressIntervalMs` is set, otherwise false.
    */
-  readonly progress?: boolean
+  readonly progress?: boolean | undefined
   /**
    * How often idle shards advance the resolved timestamp, from 1,000 to 30,000 ms. Each time costs
    * a log entry in every idle shard that the watch covers. Default: 30,000.
    */
-  readonly progressIntervalMs?: DurationInput
+  readonly progressIntervalMs?: DurationInput | undefined
   /** Ends the watch, which then throws the signal's reason. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 /** Options of a `watch` that starts with the current rows. */

@@ -30,14 +30,14 @@ export interface TransactOptions extends CallOptions, ActorOption {
    * Keys to reserve before `body` runs, at most 1,024. Transactions that lock the same key take
    * turns, oldest first. Needs the `write` permission on the keys. Default: none.
    */
-  readonly lock?: NonStringIterable<LockedKey>
+  readonly lock?: NonStringIterable<LockedKey> | undefined
   /**
    * With `'snapshot'`, a `body` that only reads runs once, sees the state at one timestamp, is not
    * validated, and has no limit on its reads. That state includes this client's writes, and may
    * trail those of others by the clock skew between nodes. A `body` that writes or reserves a key
    * runs again as a strict transaction. Default: `'strict'`.
    */
-  readonly consistency?: 'strict' | 'snapshot'
+  readonly consistency?: 'strict' | 'snapshot' | undefined
 }
 
 /** The result of `transactWithTimestamp`. */

@@ -24,7 +24,7 @@ import type { EditTry } from './key-edits.ts'
 import type { KeyName } from './wanted-keys.ts'
 
 interface InKeyspace {
-  readonly keyspace?: string
+  readonly keyspace?: string | undefined
 }
 
 const LENGTH_KEYS = new KnownKeys<InKeyspace>('a read in a transaction', { keyspace: 1 })

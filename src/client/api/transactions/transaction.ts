@@ -80,7 +80,7 @@ interface Found {
 /** Selects a keyspace. In an `OfflineSession`, the default is the session's keyspace. */
 interface KeyspaceOption {
   /** The keyspace to use. Default: the `keyspace` option of `connect`. */
-  readonly keyspace?: string
+  readonly keyspace?: string | undefined
 }
 
 /** Options of a patch in a transaction. */
@@ -92,7 +92,7 @@ export interface TransactionRead extends KeyspaceOption {
    * Wait for a reservation of the key, and read its newest version. Other writers then wait for
    * this transaction. Needs the `write` permission on the key. Default: false.
    */
-  readonly forUpdate?: boolean
+  readonly forUpdate?: boolean | undefined
 }
 
 /**
@@ -106,9 +106,9 @@ export interface TransactionScan extends KeyspaceOption, KeyRange {
    * Stop after this many rows, from 1 to 1,000, or any number with `consistency: 'snapshot'`. The
    * commit then validates the range only as far as the last row. Default: no limit.
    */
-  readonly limit?: number
+  readonly limit?: number | undefined
   /** Return the rows in descending key order. Default: false. */
-  readonly reverse?: boolean
+  readonly reverse?: boolean | undefined
 }
 
 /**
@@ -116,7 +116,7 @@ export interface TransactionScan extends KeyspaceOption, KeyRange {
  * `{tag}`. It selects the partition.
  */
 export type TransactionTagScan = Omit<TransactionScan, 'partitionOf'> & {
-  readonly partitionOf?: never
+  readonly partitionOf?: undefined
 } & ({ readonly prefix: KeyInput } | { readonly start: KeyInput; readonly end: KeyInput })
 
 /**
@@ -269,7 +269,7 @@ export class Transaction {
    */
   scan<V = Value>(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry<V>[]>
   scan<_V = Value>(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry[]>
-  scan(options: Partial<TransactionScan> = {}): Promise<KeyedEntry[]> {
+  scan(options: RangeOptions = {}): Promise<KeyedEntry[]> {
     return this.call(async () => {
       SCAN_KEYS.require(options)
       const { rows, range } = await this.scanning(options)

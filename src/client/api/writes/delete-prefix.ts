@@ -23,7 +23,7 @@ const BATCHES_IN_FLIGHT = 8
 /** Options of `deletePrefix`. `timeoutMs` applies to each batch. */
 export interface DeletePrefixOptions extends WriteOptions {
   /** Called after each batch, with the number of keys deleted so far. Default: none. */
-  readonly onProgress?: (deleted: number) => void
+  readonly onProgress?: ((deleted: number) => void) | undefined
 }
 
 /** The result of `deletePrefix`. */

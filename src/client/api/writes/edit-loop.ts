@@ -19,7 +19,7 @@ export type Reading<V = Value> = Entry<V | undefined>
 /** Options of `update`. */
 export interface UpdateOptions extends WriteOptions {
   /** Time to live of the new value, in milliseconds. Default: the key keeps its expiry. */
-  readonly ttlMs?: DurationInput
+  readonly ttlMs?: DurationInput | undefined
 }
 
 /** See `RingKvClient.read`. */
