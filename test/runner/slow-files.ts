@@ -18,6 +18,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/client/api/collections/misspellings.test.ts',
   'test/client/api/live/watch-query.test.ts',
   'test/client/api/reads/query-iteration.test.ts',
+  'test/client/api/options/input-forms.test.ts',
   'test/client/api/transactions/snapshot-consistency.test.ts',
   'test/client/api/transactions/snapshot.test.ts',
   'test/client/api/reads/watch-resume.test.ts',
