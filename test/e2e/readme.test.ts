@@ -7,7 +7,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Command } from 'commander'
-import { transform } from 'esbuild'
 import { describeError } from '../../src/cli/kvctl/output/describe-error.ts'
 import { exitCodeOf } from '../../src/base/exit.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
@@ -179,10 +178,9 @@ describe('the README and the guides', () => {
   /** Returns the output of a program on the page at `path`. Each program runs only once. */
   async function runExample(path: string, code: string): Promise<string> {
     if (outputs.has(code)) return outputs.get(code)!
-    const file = join(directory, 'example.mjs')
     // The README tells its reader to run the programs as JavaScript.
-    const loader = path === 'README.md' ? 'js' : 'ts'
-    writeFileSync(file, (await transform(forCluster(code, basePort), { loader })).code)
+    const file = join(directory, path === 'README.md' ? 'example.mjs' : 'example.mts')
+    writeFileSync(file, forCluster(code, basePort))
     const example = new Child(file, [])
     assert.equal((await example.exit()).code, 0, example.stderr)
     outputs.set(code, example.stdout)

@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { build, transform } from 'esbuild'
+import { build } from 'esbuild'
 import { VERSION } from '../../src/base/version.ts'
 import { useCluster } from '../e2e/harness/cluster.ts'
 
@@ -220,11 +220,11 @@ describe('installing the npm packages', () => {
     it('run the example shop on a test cluster, and have its types', async () => {
       const source = readFileSync(join(ROOT, 'examples/shop.ts'), 'utf8')
       assert.ok(source.split('\n').length < 300)
-      writeFileSync(join(project, 'shop.mjs'), (await transform(source, { loader: 'ts' })).code)
+      writeFileSync(join(project, 'shop.mts'), source)
       const main = `import { startTestCluster } from 'ringkv/testing'
       const cluster = await startTestCluster()
       process.argv.push(...cluster.endpoints)
-      await import('./shop.mjs').finally(cluster.stop)`
+      await import('./shop.mts').finally(cluster.stop)`
       writeFileSync(join(project, 'main.mjs'), main)
       assert.deepEqual((await run(project, process.execPath, 'main.mjs')).trim().split('\n'), [
         'refused: Ada@example.com is taken',
@@ -238,7 +238,6 @@ describe('installing the npm packages', () => {
         'page: 4250 confirmed',
       ])
 
-      writeFileSync(join(project, 'shop.mts'), source)
       writeFileSync(
         join(project, 'setup.cts'),
         "export * from 'ringkv/testing'; export * from 'ringkv'",
