@@ -281,7 +281,9 @@ class SdkWriter {
       const description = this.description(`${name}.${field.name}`, field)
       return [
         code(field.name + (isOptional ? '?' : '')),
-        this.linkedType(isOptional ? text.replace(/ \| undefined$/, '') : text),
+        this.linkedType(
+          isOptional ? text.replace(/^\((.*)\) \| undefined$| \| undefined$/, '$1') : text,
+        ),
         description.replace('Default:', '**Default:**'),
       ]
     })

@@ -269,7 +269,7 @@ export class Transaction {
    */
   scan<V = Value>(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry<V>[]>
   scan<_V = Value>(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry[]>
-  scan(options: RangeOptions = {}): Promise<KeyedEntry[]> {
+  scan(options: Partial<TransactionScan> | TransactionTagScan = {}): Promise<KeyedEntry[]> {
     return this.call(async () => {
       SCAN_KEYS.require(options)
       const { rows, range } = await this.scanning(options)
