@@ -77,7 +77,8 @@ export async function enqueue(
     return { id: await adding, isAdded: true }
   }
   checkId(id)
-  const keep = options.keepIdMs ?? undefined
+  // JavaScript callers may pass null for the default.
+  const keep = (options.keepIdMs as DurationInput | null | undefined) ?? undefined
   const keepMs = keep === undefined ? undefined : checkDuration('keepIdMs', keep, 0, DELAY_MS_MAX)
   const addIn = (within: Transaction): Promise<Enqueued> =>
     inOrder(context, within, id, async () => {

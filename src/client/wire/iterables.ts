@@ -51,7 +51,7 @@ function replayed(what: string, replay: Replay | undefined, transaction?: object
 }
 
 function describe(given: unknown): string {
-  if (Symbol.asyncIterator in Object(given))
+  if (Symbol.asyncIterator in (Object(given) as object))
     return 'an async iterable: collect it with Array.fromAsync'
   if (types.isPromise(given)) return 'a promise: await it'
   const found = types.isUint8Array(given) ? 'a Uint8Array' : describeTyped(given)

@@ -226,7 +226,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   patch(id: string, patch: object, options: PatchOptions = {}): Promise<unknown> {
     return this.write(options, (client, own) => {
       const all = { ...own, ifExists: options.ifExists ?? true }
-      return isIterable(patch) || Symbol.asyncIterator in Object(patch)
+      return isIterable(patch) || Symbol.asyncIterator in (Object(patch) as object)
         ? client.patch(this.key(id), patch as Iterable<PatchOperation>, all)
         : client.mergePatch(this.key(id), patch, all)
     })

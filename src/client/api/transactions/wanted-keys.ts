@@ -2,7 +2,7 @@
  * What a transaction reserves before an attempt: the keys of `lock`, and the keys and ranges that
  * it has used.
  */
-import { invalid, RingKvError } from '../../../base/errors.ts'
+import { RingKvError } from '../../../base/errors.ts'
 import { keyBytes, type Key } from '../../../base/ids.ts'
 import { RESERVED_KEYS_MAX } from '../../../base/reservation-limits.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
