@@ -5,6 +5,7 @@ import { mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import ts from 'typescript'
+import { strictOptionals } from './optional-inputs.ts'
 
 const PROJECT = join(import.meta.dirname, '..', '..')
 const SDK = [join(PROJECT, 'src/client/index.ts')]
@@ -41,6 +42,8 @@ await kv.put('a', 1, { ttlMs: now }) // error
 await kv.put('a', 1, { expiry: hour }) // error
 await kv.get('a', { at: Temporal.Now.plainDateISO() }) // error
 `
+/** These declare what a program only passes back: the details of errors, and a session's state. */
+const RESULT_FILES = /wire\/(errors|conflicts)|versions\/edit|offline-log/
 const INPUTS_PATH = join(PROJECT, 'inputs.mts')
 
 /** The settings of `tsc --init`, with the types of Node.js that its comments tell users to add. */
@@ -89,7 +92,6 @@ describe('a project with the settings of tsc --init', () => {
     const options = initialOptions()
     const all = new Map([...sources, [INPUTS_PATH, INPUTS]])
     host = ts.createCompilerHost(options)
-    host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone
     host.readFile = (path) => all.get(path) ?? ts.sys.readFile(path)
     program = ts.createProgram([...all.keys()], options, host)
   })
@@ -114,5 +116,12 @@ describe('a project with the settings of tsc --init', () => {
       refused,
       lines.filter((line) => line.endsWith('// error')),
     )
+  })
+
+  it('may pass undefined for an optional input, unless that would select everything', () => {
+    const inputs = strictOptionals(program, [...SDK, ...TESTING])
+      .filter((node) => !RESULT_FILES.test(node.getSourceFile().fileName))
+      .map(({ name }) => name.getText())
+    assert.deepEqual(inputs.sort(), ['id', 'partition'])
   })
 })

@@ -87,15 +87,6 @@ export function encodeElements(given: Iterable<ScalarInput>, key: Key): WireScal
   return elements.map(encodeScalar)
 }
 
-/** Throws `INVALID_ARGUMENT` unless the elements of a list edit are an array of valid texts. */
-export function checkElements(elements: readonly ScalarInput[], key: Key): void {
-  if (!isList(elements)) {
-    const message = `the elements for "${keyText(key)}" must be an array, even if there is only one`
-    throw invalid(message)
-  }
-  checkTexts(elements, key)
-}
-
 function encodeScalar(input: ScalarInput): WireScalar {
   if (typeof input === 'string') return { string: input }
   // Copied, because the request may be sent or resent after the caller has reused the array.

@@ -33,7 +33,6 @@ import { expiryAfter } from '../writes/operations.ts'
 import { encodePolicy, flagOf, type CallOptions, type MergeRules } from '../options/options.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
 import {
-  checkElements,
   checkTexts,
   toInt,
   typedScalar,
@@ -43,6 +42,8 @@ import {
   type ScalarInput,
   type Value,
 } from '../../wire/values.ts'
+import { itemsOf, type NonStringIterable } from '../../wire/iterables.ts'
+import type { DurationInput } from '../../wire/times.ts'
 import { OfflineClock } from './offline-clock.ts'
 import { OfflineCommit, type StoredEdits } from './offline-commit.ts'
 import { beginSnapshot, readVersions, type Call } from './offline-fetch.ts'
@@ -71,14 +72,14 @@ import { OfflineTurns } from './offline-turns.ts'
 /** Selects a keyspace. */
 interface KeyspaceOption {
   /** The keyspace to use. Default: the session's keyspace. */
-  readonly keyspace?: string
+  readonly keyspace?: string | undefined
 }
 
 /**
  * Keys for a call of an offline session. An element of `session.pending`, or a conflict, stands for
  * its key in its own keyspace.
  */
-export type OfflineKeys = readonly (KeyInput | Omit<OfflineKey, 'key'>)[]
+export type OfflineKeys = NonStringIterable<KeyInput | Omit<OfflineKey, 'key'>>
 
 /** Options of `fetch` and `takeTheirs`. */
 export interface FetchOptions extends CallOptions, KeyspaceOption {}
@@ -89,24 +90,24 @@ export interface RedoOptions extends FetchOptions {
    * Replay edits instead of failing with `RECEIPT_EXPIRED`. If an earlier commit did store them,
    * they count twice. Default: false.
    */
-  readonly force?: boolean
+  readonly force?: boolean | undefined
 }
 
 /** Options of an offline edit. */
 export interface OfflineEditOptions extends KeyspaceOption {
   /** The conflict policy for this key. Default: the `onConflict` option of `commit`. */
-  readonly onConflict?: Policy
+  readonly onConflict?: Policy | undefined
   /**
    * The merge rules if the key holds a document. They take precedence over those of the key's other
    * pending edits, which still apply; together at most 32. Default: the `merge` option of `commit`.
    */
-  readonly merge?: MergeRules
+  readonly merge?: MergeRules | undefined
 }
 
 /** Options of an offline `put`. */
 export interface OfflinePutOptions extends OfflineEditOptions {
   /** Time to live in milliseconds, counted from the edit. Default: the value never expires. */
-  readonly ttlMs?: number
+  readonly ttlMs?: DurationInput | undefined
 }
 
 /**
@@ -114,15 +115,15 @@ export interface OfflinePutOptions extends OfflineEditOptions {
  */
 export interface OfflineCommitOptions extends CallOptions {
   /** Commit only the edits of these keys. Default: those of all keys, in every keyspace. */
-  readonly keys?: OfflineKeys
+  readonly keys?: OfflineKeys | undefined
   /** The keyspace of `keys`. Default: the session's keyspace. */
-  readonly keyspace?: string
+  readonly keyspace?: string | undefined
   /**
    * The conflict policy for edits that do not set one. Default: the policy of each key's keyspace.
    */
-  readonly onConflict?: Policy
+  readonly onConflict?: Policy | undefined
   /** The merge rules for documents whose edits set none. Default: no rules. */
-  readonly merge?: MergeRules
+  readonly merge?: MergeRules | undefined
 }
 
 /** The result of `commit` for one key. */
@@ -147,9 +148,9 @@ export interface OfflineOptions {
    * The keyspace of calls that do not specify one. Default: `default`, and such calls fail with a
    * client of another keyspace. `RingKvClient.offlineSession` takes the client's.
    */
-  readonly keyspace?: string
+  readonly keyspace?: string | undefined
   /** Returns the device's time, in microseconds since 1970. Default: the system clock. */
-  readonly wallMicros?: () => number
+  readonly wallMicros?: (() => number) | undefined
   /** @internal For the simulator: the source of the writer. Default: the operating system. */
   readonly random?: Random
 }
@@ -420,7 +421,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    */
   listAppend(
     key: KeyInput,
-    elements: readonly ScalarInput[],
+    elements: NonStringIterable<ScalarInput>,
     options: OfflineEditOptions = {},
   ): void {
     this.editList('append', key, elements, options)
@@ -432,7 +433,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    */
   listPrepend(
     key: KeyInput,
-    elements: readonly ScalarInput[],
+    elements: NonStringIterable<ScalarInput>,
     options: OfflineEditOptions = {},
   ): void {
     this.editList('prepend', key, elements, options)
@@ -444,7 +445,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    */
   listRemove(
     key: KeyInput,
-    elements: readonly ScalarInput[],
+    elements: NonStringIterable<ScalarInput>,
     options: OfflineEditOptions = {},
   ): void {
     this.editList('remove', key, elements, options)
@@ -458,7 +459,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    */
   patch(
     key: KeyInput,
-    operations: readonly PatchOperation[],
+    operations: Iterable<PatchOperation>,
     options: OfflineEditOptions = {},
   ): void {
     this.edit(key, documentEdit({ op: 'patch', patch: operations }, keyText(toKey(key))), options)
@@ -573,11 +574,12 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   private editList(
     op: 'append' | 'prepend' | 'remove',
     key: KeyInput,
-    elements: readonly ScalarInput[],
+    elements: NonStringIterable<ScalarInput>,
     options: OfflineEditOptions,
   ): void {
-    checkElements(elements, toKey(key))
-    this.edit(key, { op, elements: elements.map((each) => copyOf(typedScalar(each))) }, options)
+    const items = itemsOf('the elements of a list', elements)
+    checkTexts(items, toKey(key))
+    this.edit(key, { op, elements: items.map((each) => copyOf(typedScalar(each))) }, options)
   }
 
   private edit(keyInput: KeyInput, operation: Operation, given: OfflineEditOptions): void {
@@ -637,7 +639,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   }
 
   /** Like `namesOf`, for a call with a connection, which must fit the session. */
-  private namesFor(kv: Client, keys: OfflineKeys, options: KeyspaceOption): KeyName[] {
+  private namesFor(kv: Client, given: OfflineKeys, options: KeyspaceOption): KeyName[] {
+    const keys = itemsOf('keys', given)
     const names = this.namesOf(keys, options)
     if (options.keyspace === undefined && !keys.every(isQualified)) this.checkKeyspace(kv)
     kv.core.checkCluster('the offline session', this.clusterId, REBIND_ADVICE)
@@ -657,10 +660,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
 
   /** Each key once. */
   private namesOf(keys: OfflineKeys, options: KeyspaceOption): KeyName[] {
-    const given: unknown = keys
-    if (!Array.isArray(given)) throw invalid('keys must be an array')
     const keyspace = this.keyspaceOf(options)
-    const names = keys.map((key) =>
+    const names = itemsOf('keys', keys).map((key) =>
       isQualified(key)
         ? { keyspace: canonicalKeyspace(key.keyspace), key: toKey(key.keyBytes) }
         : { keyspace, key: toKey(key) },
@@ -693,7 +694,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
 
 const REBIND_ADVICE = ': if that is a restored backup of the first, call session.rebind(kv)'
 
-function isQualified(key: OfflineKeys[number]): key is Omit<OfflineKey, 'key'> {
+function isQualified(key: unknown): key is Omit<OfflineKey, 'key'> {
   const { keyspace, keyBytes } = Object(key) as Partial<OfflineKey>
   return typeof keyspace === 'string' && types.isUint8Array(keyBytes)
 }

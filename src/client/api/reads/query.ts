@@ -51,11 +51,11 @@ export interface QueryFilter {
 /** Options of `query`. `timeoutMs` applies to each request that the page takes. */
 export interface QueryOptions extends QueryFilter, PartitionOption, KeyspaceOptions {
   /** Descending order. Default: false. */
-  readonly reverse?: boolean
+  readonly reverse?: boolean | undefined
   /** Do not fetch values; `value` is then an empty string. Default: false. */
-  readonly keysOnly?: boolean
+  readonly keysOnly?: boolean | undefined
   /** Maximum number of rows, at most 10,000. It may differ from page to page. Default: 100. */
-  readonly limit?: number
+  readonly limit?: number | undefined
   /**
    * The `cursor` of the previous page. Repeat that page's filter, `partition` and `reverse`.
    * Default, or if empty: the first page.
@@ -66,9 +66,9 @@ export interface QueryOptions extends QueryFilter, PartitionOption, KeyspaceOpti
 /** Options of `queryAll`. `timeoutMs` applies to each page. */
 export interface QueryAllOptions extends Omit<QueryOptions, 'limit' | 'cursor'> {
   /** Stop after this many rows. Default: no limit. */
-  readonly limit?: number
+  readonly limit?: number | undefined
   /** Rows per page, at most 10,000. Default: 1,000. */
-  readonly pageRows?: number
+  readonly pageRows?: number | undefined
 }
 
 /** The result of `query`. */
@@ -93,15 +93,15 @@ export interface QueryPage<V = KeyedEntry['value']> {
 /** Options of `count` with an index. `timeoutMs` limits the whole count. */
 export interface CountOptions extends QueryFilter, PartitionOption, KeyspaceOptions {
   /** Stop counting at this number. Default: no limit. */
-  readonly limit?: number
+  readonly limit?: number | undefined
 }
 
 /** Options of `count` without an index. `timeoutMs` limits the whole count. */
 export interface CountPrefixOptions extends PartitionOption, KeyspaceOptions {
   /** Only keys with this prefix. Default: any. */
-  readonly prefix?: KeyInput
+  readonly prefix?: KeyInput | undefined
   /** Stop counting at this number. Default: no limit. */
-  readonly limit?: number
+  readonly limit?: number | undefined
 }
 
 /** An index, by the name of its collection and its own. */

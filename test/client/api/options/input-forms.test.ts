@@ -68,7 +68,7 @@ describe('client: several things', () => {
       assert.deepEqual(await values(), [1n, 10n])
       await run(kv.listAppend(list, of(['d'])))
       await run(kv.listPrepend(list, of(['a', 'b'])))
-      assert.deepEqual((await run(kv.listRemove(list, of(['x'])))).value, [...'abcd'])
+      assert.deepEqual((await run(kv.listRemove(list, of(['x'])))).value, ['a', 'b', 'c', 'd'])
       assert.deepEqual((await run(kv.patch(doc, of(ADD)))).value, { n: 1 })
       const docs = await run(kv.defineCollection(`c${count}`, { prefix: doc }))
       assert.deepEqual((await run(docs.patch('a', of(ADD), { ifExists: false }))).value, { n: 1 })
@@ -108,6 +108,25 @@ describe('client: several things', () => {
       assert.equal(await run(kv.get(key)), undefined)
     })
   }
+
+  it('may be iterators in an offline session', async () => {
+    const of = ITERATORS.generator!
+    const [list, doc, other] = [newKey(), newKey(), newKey()]
+    const session = kv.offlineSession()
+    await run(session.fetch(kv, of([list, doc, other])))
+    session.listAppend(list, of(['a', 'b']))
+    session.patch(doc, of(ADD))
+    session.increment(other)
+    session.discard(of([other]))
+    await run(session.redo(kv, of(session.pending)))
+    await run(session.commit(kv, { keys: of([list, doc]) }))
+    const rows = await run(kv.getMany([list, doc, other]))
+    assert.deepEqual(
+      rows.map((row) => row?.value),
+      [['a', 'b'], { n: 1 }, undefined],
+    )
+    await assert.rejects(session.fetch(kv, list as never), INVALID)
+  })
 
   it('are not sent in part if their generator throws', async () => {
     const fake = new FakeCluster(['a:1'])
@@ -257,6 +276,7 @@ describe('client: the objects of Temporal', () => {
       (maxStalenessMs) => kv.get('a', { consistency: 'stale', maxStalenessMs }),
       (ttlMs) => kv.put('a', 1, { ttlMs }),
       (ttlMs) => kv.increment('a', 1, { ttlMs }),
+      (ttlMs) => kv.offlineSession().put('a', 1, { ttlMs }),
       (waitMs) => kv.listPop('a', { waitMs }),
       (progressIntervalMs) => kv.watch({ progressIntervalMs }).next(),
       (ttlMs) => new Lock(kv, 'a', { ttlMs }),
