@@ -10,7 +10,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
-import { rejectionError, RingKvError, type ErrorCode } from '../../base/errors.ts'
+import { hasCode, rejectionError, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../base/ids.ts'
 import { OperationIds, type Keep, type SentId } from '../../base/operation-ids.ts'
 import type { Random } from '../../base/random.ts'
@@ -361,9 +361,11 @@ export class Dispatcher implements CallOwner {
     call.failures++
     const timeoutMs = call.request.timeoutMs ?? 0
     call.firstTimeoutMs ||= timeoutMs
-    // If refusals have used up most of the time, they are the cause.
+    // If refusals or an outage have used up most of the time, they are the cause, and not the node
+    // that was asked in the last moment.
     const isCutShort = error.code === 'DEADLINE' && timeoutMs < call.firstTimeoutMs / 2
-    if (!isCutShort || call.lastError?.code !== 'OVERLOADED') call.lastError = error
+    if (!isCutShort || !hasCode(call.lastError, 'OVERLOADED', 'NO_QUORUM', 'DEADLINE'))
+      call.lastError = error
     if (call.kind === 'once') this.finish(call, error, undefined)
     else if (isInconclusive || call.kind === 'transaction') this.finishUnknown(call, error.message)
     else {
@@ -533,7 +535,10 @@ export class Dispatcher implements CallOwner {
       if (call.isPinned === true || !this.pool.isSuspect(slot)) continue
       call.uncertain = true
       call.failures++
-      call.lastError = rejectionError('NO_QUORUM', `node ${slot.address} does not respond`)
+      const reason = this.pool.isSilent(slot)
+        ? `node ${slot.address} does not respond`
+        : `too few other nodes are reachable from node ${slot.address}`
+      call.lastError = rejectionError('NO_QUORUM', reason)
       if (call.kind === 'transaction') this.finishUnknown(call, call.lastError.message)
       else {
         call.attempt = new HedgedAttempt(call, this)

@@ -289,7 +289,11 @@ export class SessionPool {
 
   /** Whether the node of this session is silent or partitioned. */
   isSuspect(slot: SessionSlot): boolean {
-    return this.silent.has(slot as Slot) || (slot as Slot).cutOff
+    return this.isSilent(slot) || (slot as Slot).cutOff
+  }
+
+  isSilent(slot: SessionSlot): boolean {
+    return this.silent.has(slot as Slot)
   }
 
   /** Runs the failure detector. Call it frequently while any request is outstanding. */

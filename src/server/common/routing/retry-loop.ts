@@ -136,7 +136,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
   /** The timer of a retry, or the timeout for a node that is only guessed to be the leader. */
   private timer: Timer | undefined = undefined
   shard = NO_SHARD
-  private lastFailure = 'no leader was reachable'
+  private lastFailure = NO_LEADER
 
   constructor(routing: Routing, request: RoutedRequest) {
     this.routing = routing
@@ -414,7 +414,9 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
     this.registered = false
     if (this.finished) return
     const inFlight = this.target !== undefined
-    const reason = inFlight ? `node ${this.target} has not responded` : this.lastFailure
+    const isLocal = this.target === this.routing.options.self
+    const awaited = isLocal ? LOCAL_WAIT : `node ${this.target} has not responded`
+    const reason = inFlight ? awaited : this.lastFailure
     const isOutcomeUnknown = (this.mustLog || inFlight) && this.isCommand
     const code = isOutcomeUnknown ? 'OUTCOME_UNKNOWN' : inFlight ? 'DEADLINE' : 'NO_QUORUM'
     const consequence = isOutcomeUnknown
@@ -494,8 +496,9 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
     if (node === this.routing.options.self) this.recordRejection(rejection.code)
     this.target = undefined
     this.timer?.cancel()
-    this.lastFailure = rejection.message
     const { code } = rejection
+    // A follower that was asked is not at fault.
+    this.lastFailure = code === 'NOT_LEADER' ? NO_LEADER : rejection.message
     if (code === 'NOT_LEADER' || code === 'NO_QUORUM' || code === 'SHUTTING_DOWN') {
       this.onNotLeader(node, rejection)
       return
@@ -511,7 +514,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
   }
 
   /** Handles a node that is not the leader, is not serving yet, or is unavailable. */
-  private onNotLeader(node: NodeId, { code, leader, term, message }: CallRejection): void {
+  private onNotLeader(node: NodeId, { code, leader, term }: CallRejection): void {
     const { routing, shard } = this
     const { self, local } = routing.options
     if (leader !== 0) routing.observeLeader(shard, leader, term)
@@ -520,7 +523,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
       if (node !== self && code === 'NOT_LEADER') routing.forgetLeader(shard, node)
     }
     const isElected = node === self ? routing.leaderOf(shard)?.node === self : leader === node
-    if (code === 'NOT_LEADER' && isElected) this.endRound(message)
+    if (code === 'NOT_LEADER' && isElected) this.endRound(NO_LEADER)
     else this.tryNextNode(node)
   }
 
@@ -611,6 +614,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
   }
 }
 
+const NO_LEADER = 'no leader was reachable'
+const LOCAL_WAIT = 'its leader has not finished, and may have lost its quorum'
 const NO_NODES: NodeId[] = []
 /** A sentinel: no key-value shard has the placement group's id. */
 const NO_SHARD = PLACEMENT_SHARD
