@@ -4,7 +4,7 @@ import { Hints } from '../../src/base/hints.ts'
 import { json } from '../../src/client/index.ts'
 import type { KeyList } from '../../src/console/api/data.ts'
 import { changedFields } from '../../src/console/server/keys/changed-fields.ts'
-import { readKey } from '../../src/console/server/keys/keys.ts'
+import { readKey, readValue } from '../../src/console/server/keys/keys.ts'
 import { listKeys, type PageRequest } from '../../src/console/server/keys/listing.ts'
 import { shownValue } from '../../src/console/server/keys/values.ts'
 import { shortened } from '../../src/console/server/replies.ts'
@@ -84,6 +84,32 @@ describe('console: the history of a key', () => {
     assert.deepEqual(await types(), ['expired', 'deleted', 'string'])
     await cluster.waitFor(kv.put('j', 1n))
     assert.deepEqual(await types(), ['int', 'expired', 'deleted', 'string'])
+  })
+
+  it('gives every value whole, also one that expired or was written before the retention', async () => {
+    const { cluster, kv } = await filled()
+    const ref = { keyspace: 'default', key: 'j' }
+    const long = 'x'.repeat(50_000)
+    const rules = { policy: undefined, retentionMs: 60_000, quotaBytes: undefined }
+    const { placement } = cluster.node(1).node.membership
+    await cluster.waitFor(
+      placement.propose({ kind: 'alter-keyspace', name: 'default', id: 0, ...rules }),
+    )
+    await cluster.time.pass(90_000)
+    await cluster.waitFor(kv.put('j', 'brief', { ttlMs: 100 }))
+    await cluster.time.pass(1000)
+    await cluster.waitFor(kv.put('j', long))
+    const { history } = await cluster.waitFor(readKey(kv, new Hints('kvctl'), ref))
+    await assert.rejects(cluster.waitFor(kv.get('j', { at: history[2]!.timestamp })), {
+      code: 'SNAPSHOT_TOO_OLD',
+    })
+    const values = await cluster.waitFor(Promise.all(history.map((row) => readValue(kv, ref, row))))
+    assert.deepEqual(
+      values.map(({ text }) => text),
+      [long, 'brief', 'value'],
+    )
+    await cluster.waitFor(kv.put('j', 'newer'))
+    await assert.rejects(cluster.waitFor(readValue(kv, ref, history[0]!)), { code: 'NOT_FOUND' })
   })
 })
 

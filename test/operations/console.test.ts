@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import type { AxeResults } from 'axe-core'
-import type { Browser, Page } from 'playwright-core'
+import type { Browser, Page, Route } from 'playwright-core'
 import { userFiles } from '../../src/local-cluster/dev-certificates.ts'
 import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import { isConflict, RingKv, type RingKvClient } from '../../src/client/index.ts'
@@ -171,7 +171,7 @@ describe('web console', () => {
     await kv.put(key, `theirs\n${MEGABYTE}`)
     await assert.rejects(kv.put(key, `${HTML} mine\n${MEGABYTE}`, { context }), isConflict)
     await open('data')
-    await page.getByLabel('Key prefix').fill(`${HTML}\\x1b`)
+    await page.getByLabel('Key or prefix').fill(`${HTML}\\x1b`)
     await page.keyboard.press('Enter')
     await see('1 shown')
     await rows('Keys').getByRole('link', { name: ESCAPED }).click()
@@ -297,6 +297,45 @@ describe('web console', () => {
     await assertClean(['light'])
   })
 
+  it('shows the whole value of any version in the history', async () => {
+    const values = [`${HTML}${'long '.repeat(5000)}end`, 'a first line\nand a second one', 'newest']
+    for (const value of values) await kv.put('essay', value)
+    await open('data?key=essay')
+    await see('newest', '.value')
+    const versions = rows('History').getByRole('button')
+    const opened = page.locator('.whole .value')
+    for (const [at, value] of values.toReversed().entries()) {
+      await versions.nth(at).click()
+      assert.equal(await opened.innerText(), value)
+      assert.equal(await opened.evaluate((it) => it.scrollWidth > it.clientWidth), false)
+      if (at === 2) await assertClean()
+      await page.keyboard.press('Enter')
+      await opened.waitFor({ state: 'detached' })
+    }
+  })
+
+  it('opens a deleted or expired key by its name, and shows its last value', async () => {
+    await kv.put('gone:deleted', 'before the delete')
+    await kv.delete('gone:deleted')
+    await kv.put('gone:expired', 'before the expiry', { ttlMs: 1 })
+    await eventually('the value expires', async () => !(await kv.get('gone:expired')))
+    await open('data?prefix=gone:')
+    await see('enter its name and press Open')
+    for (const [key, absence, value] of [
+      ['gone:deleted', 'This key was deleted at', 'before the delete'],
+      ['gone:expired', 'The value expired at', 'before the expiry'],
+      ['gone:never', 'This key has no value', undefined],
+    ] as const) {
+      await page.getByLabel('Key or prefix').fill(key)
+      await page.getByRole('button', { name: 'Open', exact: true }).click()
+      await see(absence)
+      if (value === undefined) continue
+      await rows('History').getByRole('button').click()
+      await see(value, '.whole')
+    }
+    await assertClean(['light'])
+  })
+
   it('shows whole keys in a narrow window, and takes the keyboard to a card and back', async () => {
     const name = 'wide:customers/europe/2027/orders/  00  spaced'
     const others = Array.from({ length: 30 }, (_, at) => `wide:z${at}`)
@@ -304,11 +343,11 @@ describe('web console', () => {
     await page.setViewportSize({ width: 420, height: 700 })
     try {
       await open('data')
-      await page.getByLabel('Key prefix').fill('wide:')
+      await page.getByLabel('Key or prefix').fill('wide:')
       await page.keyboard.press('Enter')
       await see('31 shown')
       assert.equal(await focused(), 'INPUT')
-      for (const key of ['Tab', 'Tab', 'Tab']) await page.keyboard.press(key)
+      for (const key of ['Tab', 'Tab', 'Tab', 'Tab']) await page.keyboard.press(key)
       assert.equal(await focused(), name)
       const isCut = '(e => e.scrollWidth > e.clientWidth || e.scrollHeight > e.clientHeight)'
       assert.equal(
@@ -366,8 +405,15 @@ describe('web console', () => {
     await see('100 shown')
     assert.match(await rows('Documents').first().innerText(), /^issue:129\s+bug\s+129\s/)
     await assertClean()
+    const held = Promise.withResolvers<Route>()
+    await page.route('**/api/query?*', held.resolve)
     await page.getByRole('button', { name: 'Next' }).click()
+    await see('Loading…', '.pager')
+    assert.ok(await page.getByRole('button', { name: 'Next' }).isDisabled())
+    await (await held.promise).continue()
+    await page.unrouteAll()
     await see('20 shown')
+    assert.equal(await page.getByText('Loading…').count(), 0)
     assert.match(await rows('Documents').last().innerText(), /^issue:10\s/)
     assert.equal(await focused(), 'Next')
     await rows('Documents').last().getByRole('link').click()
@@ -513,6 +559,9 @@ describe('web console', () => {
       await open('data')
       await see('visible')
       assert.equal(await rows('Keys').count(), 1)
+      await open('collections')
+      await see('No collections that you may see')
+      await see('The user guest sees a collection only with a permission on its keys')
       await open('data?key=private:a')
       await see('PERMISSION_DENIED')
       await assertClean(['light'])
@@ -622,6 +671,11 @@ describe('web console', () => {
     await see(/Keys may be missing: no leader responded for \d+ shard/)
     await open('data?prefix=outage')
     await see(/Not available|The search took too long/)
+    const survivors = [1, 2, 3, 4, 5].filter((id) => !victims.includes(id))
+    assert.doesNotMatch(
+      await page.locator('.card', { has: page.getByLabel('Key or prefix') }).innerText(),
+      new RegExp(`node [${survivors.join('')}] |this node`, 'i'),
+    )
     await assertClean(['light'])
     dev.type('r\n')
     await see('back again', '.keys')

@@ -94,11 +94,18 @@ export interface FieldChanges {
   readonly hasMore: boolean
 }
 
+export interface HistoryRow extends Version {
+  /** Null unless this version and the one before it are documents. */
+  readonly changes: FieldChanges | null
+  /** The time as of which its value can be read; 0 = now. */
+  readonly readAt: number
+}
+
 export interface KeyDetail {
   /** Null if the key has no value. The first of `history` then says why. */
   readonly current: Version | null
-  /** Newest first. `changes` is null unless a version and the next in the list are documents. */
-  readonly history: readonly (Version & { readonly changes: FieldChanges | null })[]
+  /** Newest first. */
+  readonly history: readonly HistoryRow[]
   readonly isHistoryComplete: boolean
   /** The command that prints the whole value. */
   readonly command: string

@@ -48,6 +48,7 @@ export interface Routes {
   readonly keyspaces: readonly data.KeyspaceRow[]
   readonly keys: data.KeyList
   readonly key: data.KeyDetail
+  readonly value: data.ShownValue
   readonly collections: readonly data.CollectionRow[]
   readonly query: data.QueryResult
   readonly hotKeys: data.HotKeys

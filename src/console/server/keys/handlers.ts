@@ -7,7 +7,7 @@ import { integerParameter, textParameter } from '../http/parameters.ts'
 import type { Source } from '../source.ts'
 import { readCollections, runQuery } from './collections.ts'
 import { listConflicts, readConflict } from './conflicts.ts'
-import { readKey, readKeyspaces } from './keys.ts'
+import { readKey, readKeyspaces, readValue } from './keys.ts'
 import { listKeys } from './listing.ts'
 
 const KEYS_MAX = 1000
@@ -41,6 +41,12 @@ export function dataHandlers(source: Source) {
     key: async (query) => {
       const key = keyOf(query)
       return { data: await readKey(await kv(), hints, key) }
+    },
+    value: async (query) => {
+      const key = keyOf(query)
+      const timestamp = integerParameter(query, 'timestamp', 1, Number.MAX_SAFE_INTEGER)
+      const readAt = integerParameter(query, 'readAt', 0, Number.MAX_SAFE_INTEGER)
+      return { data: await readValue(await kv(), key, { timestamp, readAt }) }
     },
     conflicts: async (query) => {
       const key = keyOf(query)

@@ -1,4 +1,5 @@
 /** The Data page: keyspaces, one key, and hot keys. */
+import { RingKvError } from '../../../base/errors.ts'
 import type { Hints } from '../../../base/hints.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import type { KeyVersion } from '../../../client/index.ts'
@@ -66,10 +67,30 @@ export async function readKey(
     history: versions.map((version, at) => ({
       ...versionOf(version, previewOf(version.value)),
       changes: changedFields(versions[at + 1]?.value, version.value),
+      readAt: lastReadableAt(version, versions[at - 1]),
     })),
     isHistoryComplete: complete,
     command: hints.command('get', [key], { keyspace: keyspaceOption(keyspace) }),
   }
+}
+
+/** A version stays for the retention after it ends, so its own timestamp may be too old to read. */
+function lastReadableAt({ value, expiry }: KeyVersion, successor: KeyVersion | undefined): number {
+  if (value === undefined && expiry !== 0) return expiry - 1
+  return successor === undefined ? 0 : successor.timestamp - 1
+}
+
+/** The whole value of a row of the history. */
+export async function readValue(
+  kv: KeyReader,
+  { keyspace, key }: api.KeyRef,
+  { timestamp, readAt }: Pick<api.HistoryRow, 'timestamp' | 'readAt'>,
+): Promise<api.ShownValue> {
+  const entry = await kv.get(bytesOfName(key), { keyspace, ...(readAt > 0 && { at: readAt }) })
+  if (entry?.timestamp !== timestamp) {
+    throw new RingKvError('NOT_FOUND', 'the key has changed since it was opened: open it again')
+  }
+  return shownValue(entry.value, Infinity)
 }
 
 function versionOf(

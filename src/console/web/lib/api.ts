@@ -17,6 +17,18 @@ export interface Refresh {
   readonly isPaused?: boolean
 }
 
+export interface Fetched<Data> extends Reply<Data> {
+  /** This is the reply for earlier parameters or an earlier revision, and the next is on its way. */
+  readonly isLoading?: boolean
+}
+
+interface Latest<Data> {
+  readonly url: string
+  readonly scope: string
+  readonly revision: Refresh['revision']
+  readonly reply: Reply<Data>
+}
+
 /** The failure code for a console whose server does not respond. */
 export const CONSOLE_STOPPED = 'CONSOLE_STOPPED'
 /** Data that is not polled is fetched again after one of these failures. */
@@ -48,10 +60,10 @@ export function useApi<Name extends keyof Routes>(
   name: Name,
   parameters: Parameters = {},
   { everyMs, revision, subject, isOnce = false, isPaused = false }: Refresh = {},
-): Reply<Routes[Name]> {
+): Fetched<Routes[Name]> {
   const url = `api/${name}?${queryOf(parameters)}`
   const scope = subject ?? url
-  const [latest, setLatest] = useState<{ url: string; scope: string; reply: Reply<Routes[Name]> }>()
+  const [latest, setLatest] = useState<Latest<Routes[Name]>>()
   useEffect(() => {
     if (isPaused) return
     const aborter = new AbortController()
@@ -68,7 +80,7 @@ export function useApi<Name extends keyof Routes>(
       const isStopped = reply.failure?.code === CONSOLE_STOPPED
       setLatest((earlier) => {
         const kept = isStopped && earlier?.url === url ? earlier.reply : {}
-        return { url, scope, reply: { ...kept, ...reply } }
+        return { url, scope, revision, reply: { ...kept, ...reply } }
       })
       const isRetried = TRANSIENT.includes(reply.failure?.code ?? '')
       const pauseMs = everyMs ?? (isRetried ? RETRY_MS : undefined)
@@ -82,5 +94,7 @@ export function useApi<Name extends keyof Routes>(
       clearTimeout(timer)
     }
   }, [url, everyMs, revision, isPaused])
-  return latest?.scope === scope ? latest.reply : {}
+  if (latest?.scope !== scope) return {}
+  const isCurrent = isPaused || (latest.url === url && latest.revision === revision)
+  return isCurrent ? latest.reply : { ...latest.reply, isLoading: true }
 }

@@ -3,10 +3,9 @@ import type { VNode } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import type { CollectionRow, IndexRow } from '../../api/data.ts'
 import { queryOf, useApi } from '../lib/api.ts'
-import { count } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { Card, Choice, Empty, Loaded, Pager } from '../parts/basics.tsx'
-import { Rows } from './key-list.tsx'
+import { progressOf, Rows } from './key-list.tsx'
 
 type Filter = Readonly<Record<string, string | undefined>>
 
@@ -36,9 +35,7 @@ export function QueryCard({ collection, index, query }: QueryProps): VNode {
     else location.assign(linkTo('collections', { ...target, ...filter }))
   }
   const next = reply.data?.cursor ?? null
-  // While a page loads, the reply is still that of another one.
-  if (next !== null && next !== cursor && !previousCursors.has(next))
-    previousCursors.set(next, cursor)
+  if (next !== null && !reply.isLoading) previousCursors.set(next, cursor)
   const link = (to: string | undefined): string => linkTo('collections', { ...asked, cursor: to })
   const links = {
     First: cursor === undefined ? null : link(undefined),
@@ -51,7 +48,7 @@ export function QueryCard({ collection, index, query }: QueryProps): VNode {
   return (
     <Card
       title={`${collection.name} by ${index.name}`}
-      aside={reply.data && `${count(reply.data.rows.length)} shown`}
+      aside={progressOf(reply)}
       openedBy={queryOf(target)}
     >
       <FilterForm fields={index.fields} asked={asked} onRun={run} />
@@ -78,7 +75,7 @@ export function QueryCard({ collection, index, query }: QueryProps): VNode {
         </Loaded>
       )}
       {(cursor !== undefined || next !== null) && (
-        <Pager label="Pages of documents" links={links} />
+        <Pager label="Pages of documents" links={links} isLoading={reply.isLoading} />
       )}
     </Card>
   )

@@ -7,18 +7,29 @@ import { SLOW, type PageProps } from '../lib/page.ts'
 import { Badge, Card, Empty, Loaded, Table } from '../parts/basics.tsx'
 import { QueryCard } from './collection-query.tsx'
 
-export function CollectionsPage({ query, setup }: PageProps): VNode {
+export function CollectionsPage({ query, setup, identity }: PageProps): VNode {
   const reply = useApi('collections', {}, SLOW)
   const collection = reply.data?.find(
     ({ keyspace, name }) => keyspace === query.get('keyspace') && name === query.get('collection'),
   )
   const index = collection?.indexes.find(({ name }) => name === query.get('index'))
+  // The cluster leaves out what the user may not see, without an error.
+  const restriction = !identity.mayObserve && (
+    <>
+      The user {identity.user} sees a collection only with a permission on its keys. To see all
+      collections, it needs the permission <code>observe</code>.
+    </>
+  )
   return (
     <>
       <Card title="Collections" aside="Choose an index to query it">
         <Loaded reply={reply}>
           {(collections) =>
-            collections.length === 0 ? (
+            collections.length === 0 && restriction ? (
+              <Empty icon="lock" title="No collections that you may see">
+                {restriction}
+              </Empty>
+            ) : collections.length === 0 ? (
               <Empty
                 icon="collections"
                 title="No collections yet"
@@ -39,6 +50,7 @@ export function CollectionsPage({ query, setup }: PageProps): VNode {
             )
           }
         </Loaded>
+        {restriction && Boolean(reply.data?.length) && <p class="note">{restriction}</p>}
       </Card>
       {collection && index && <QueryCard collection={collection} index={index} query={query} />}
     </>

@@ -1,7 +1,9 @@
 /** One key: its value, vector clock and history. */
 import type { VNode } from 'preact'
-import type { FieldChanges, KeyDetail, Version } from '../../api/data.ts'
+import { useState } from 'preact/hooks'
+import type { FieldChanges, HistoryRow, KeyDetail, KeyRef, Version } from '../../api/data.ts'
 import type { Reply } from '../../api/routes.ts'
+import { useApi } from '../lib/api.ts'
 import { bytes, exactTime, time, UNKNOWN } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { Card, Command, Empty, Facts, Loaded, Table } from '../parts/basics.tsx'
@@ -37,7 +39,7 @@ export function KeyCard(props: {
         {(detail) => (
           <>
             <Current {...detail} />
-            {detail.history.length > 0 && <History {...detail} />}
+            {detail.history.length > 0 && <History {...detail} of={{ keyspace, key: name }} />}
           </>
         )}
       </Loaded>
@@ -58,7 +60,8 @@ function Current({ current, history, command }: KeyDetail): VNode {
       <ValueText value={value} />
       {value.isCut && (
         <div class="note">
-          This is the beginning of the value. To print all of it:
+          This is the beginning of the value. Select it in the history to read all of it, or print
+          it:
           <Command text={command} />
         </div>
       )}
@@ -75,28 +78,59 @@ function Current({ current, history, command }: KeyDetail): VNode {
   )
 }
 
-function History({ history, isHistoryComplete }: KeyDetail): VNode {
+function History({ history, isHistoryComplete, of }: KeyDetail & { readonly of: KeyRef }): VNode {
   return (
     <>
       <Table
         label="History"
         headings={['History', 'Author', 'Value and vector clock']}
-        class="short"
+        class="short history"
       >
-        {history.map(({ timestamp, author, expiry, value, changes, ...clock }) => (
-          <tr key={timestamp}>
-            <td title={`Version ${timestamp}`}>{exactTime(timestamp)}</td>
-            <td class="author">{author || UNKNOWN}</td>
-            <td class="fill">
-              <Preview value={value} />
-              {expiry !== 0 && <p class="muted">valid until {time(expiry)}</p>}
-              {changes && <Changes {...changes} />}
-              <VersionClock {...clock} />
-            </td>
-          </tr>
+        {history.map((row) => (
+          <VersionRow key={row.timestamp} row={row} of={of} />
         ))}
       </Table>
       {!isHistoryComplete && <p class="note">Older versions exist; kvctl history lists them.</p>}
+    </>
+  )
+}
+
+/** The whole value is read on request, and shown in a row of its own. */
+function VersionRow({ row, of }: { readonly row: HistoryRow; readonly of: KeyRef }): VNode {
+  const { timestamp, readAt, author, expiry, value, changes } = row
+  const [isOpen, setOpen] = useState(false)
+  const whole = useApi('value', { ...of, timestamp, readAt }, { isOnce: true, isPaused: !isOpen })
+  return (
+    <>
+      <tr>
+        <td title={`Version ${timestamp}`}>{exactTime(timestamp)}</td>
+        <td class="author">{author || UNKNOWN}</td>
+        <td class="fill">
+          {value.type === 'deleted' ? (
+            <Preview value={value} />
+          ) : (
+            <button
+              type="button"
+              class="disclosure"
+              title={isOpen ? 'Hide the value' : 'Show the whole value'}
+              aria-expanded={isOpen}
+              onClick={() => setOpen(!isOpen)}
+            >
+              <Preview value={value} />
+            </button>
+          )}
+          {expiry !== 0 && <p class="muted">valid until {time(expiry)}</p>}
+          {changes && <Changes {...changes} />}
+          <VersionClock {...row} />
+        </td>
+      </tr>
+      {isOpen && (
+        <tr class="whole">
+          <td colSpan={3}>
+            <Loaded reply={whole}>{(shown) => <ValueText value={shown} />}</Loaded>
+          </td>
+        </tr>
+      )}
     </>
   )
 }

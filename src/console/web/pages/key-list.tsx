@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import type { KeyDetail, KeyList, KeyRow } from '../../api/data.ts'
-import { useApi } from '../lib/api.ts'
+import { useApi, type Fetched } from '../lib/api.ts'
 import { count, time } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { Card, Empty, KeyName, Loaded, Pager, Table } from '../parts/basics.tsx'
@@ -60,6 +60,12 @@ export function Keys(props: ListProps): VNode {
     if (typed === prefix && isFirst) props.onList()
     else location.assign(linkTo('data', { keyspace, prefix: typed }))
   }
+  // A deleted or expired key is in no list, but may have a history.
+  const open = (): void => {
+    if (typed === '') return
+    props.onOpen()
+    location.assign(linkTo('data', { keyspace, prefix, ...position, key: typed }))
+  }
   if (isDenied) {
     return (
       <Card title="Keys">
@@ -70,15 +76,24 @@ export function Keys(props: ListProps): VNode {
     )
   }
   return (
-    <Card title="Keys" aside={reply.data && `${count(reply.data.rows.length)} shown`}>
+    <Card title="Keys" aside={progressOf(reply)}>
       <form class="search" onSubmit={search}>
         <input
-          aria-label="Key prefix"
-          placeholder="Key prefix, such as user:"
+          aria-label="Key or prefix"
+          placeholder="Key or prefix, such as user:"
           value={typed}
           onInput={(event) => setTyped(event.currentTarget.value)}
         />
         <button class="button">List</button>
+        <button
+          type="button"
+          class="button"
+          title="Open the key with exactly this name, even if it was deleted or has expired"
+          aria-disabled={typed === ''}
+          onClick={open}
+        >
+          Open
+        </button>
       </form>
       {!readable.includes('') && (
         <p class="note">
@@ -105,12 +120,18 @@ export function Keys(props: ListProps): VNode {
                 a complete list.
               </p>
             )}
-            {(!isFirst || list.hasMore) && <Pages list={list} {...props} />}
+            {(!isFirst || list.hasMore) && (
+              <Pages list={list} isLoading={reply.isLoading} {...props} />
+            )}
           </>
         )}
       </Loaded>
     </Card>
   )
+}
+
+export function progressOf(reply: Fetched<Pick<KeyList, 'rows'>>): string | undefined {
+  return reply.isLoading ? 'Loading…' : reply.data && `${count(reply.data.rows.length)} shown`
 }
 
 interface RowsProps extends Partial<ListProps> {
@@ -146,7 +167,10 @@ export function Rows(props: RowsProps): VNode {
   )
 }
 
-function Pages({ keyspace, prefix, list }: KeysProps & { readonly list: KeyList }): VNode {
+function Pages(
+  props: KeysProps & { readonly list: KeyList; readonly isLoading: boolean | undefined },
+): VNode {
+  const { keyspace, prefix, list, isLoading } = props
   const { rows, hasEarlier, hasMore } = list
   const isEmpty = rows.length === 0
   const link = (position: Position): string => linkTo('data', { keyspace, prefix, ...position })
@@ -155,11 +179,18 @@ function Pages({ keyspace, prefix, list }: KeysProps & { readonly list: KeyList 
     Previous: hasEarlier && !isEmpty ? link({ before: rows[0]?.key }) : null,
     Next: hasMore && !isEmpty ? link({ after: rows.at(-1)?.key }) : null,
   }
-  return <Pager label="Pages of keys" links={links} />
+  return <Pager label="Pages of keys" links={links} isLoading={isLoading} />
 }
 
 function NoKeys({ keyspace, prefix, example }: KeysProps): VNode {
-  if (prefix !== '') return <Empty>No key starts with this prefix.</Empty>
+  if (prefix !== '') {
+    return (
+      <Empty>
+        No key starts with this prefix. For the history of a deleted or expired key, enter its name
+        and press <b>Open</b>.
+      </Empty>
+    )
+  }
   const option = keyspace === 'default' ? '' : ` --keyspace ${keyspace}`
   return (
     <Empty icon="data" title="No keys yet" command={example + option}>

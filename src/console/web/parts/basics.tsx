@@ -68,10 +68,14 @@ export function KeyName({ name }: { readonly name: string }): VNode {
 export function Pager(props: {
   readonly label: string
   readonly links: Readonly<Record<'First' | 'Previous' | 'Next', string | null>>
+  /** Until a page arrives, its neighbors are not known. */
+  readonly isLoading: boolean | undefined
 }): VNode {
+  const links = props.isLoading ? { ...props.links, Previous: null, Next: null } : props.links
   return (
     <nav class="pager" aria-label={props.label}>
-      {Object.entries(props.links).map(([text, link]) => (
+      <span role="status">{props.isLoading && 'Loading…'}</span>
+      {Object.entries(links).map(([text, link]) => (
         <button
           type="button"
           class="button"
