@@ -20,7 +20,6 @@ const PAGE_OF_BLOCK = {
   rebalance: 'docs/performance.md',
   scale: 'docs/performance.md',
   'scale-model': 'docs/performance.md',
-  'scale-simulated': 'docs/internals/benchmarks.md',
   soak: 'docs/performance.md',
 }
 type Block = keyof typeof PAGE_OF_BLOCK

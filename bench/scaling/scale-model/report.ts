@@ -52,7 +52,8 @@ export function simulatedTable(results: readonly Result<Counts>[]): string {
       return `${gainOf(costs, costs[at]!, name).toFixed(2)} (${shown(Math.round(steps))}; ${packets.toPrecision(2)})`
     }),
   ])
-  return table([...CLUSTER_TITLES, ...WORKLOADS], rows)
+  const legend = 'relative capacity (steps; packets of the busiest node for one operation)'
+  return `${table([...CLUSTER_TITLES, ...WORKLOADS], rows)}\n\nEach cell: ${legend}`
 }
 
 /** What shows whether the samples of one cluster can be trusted. */
