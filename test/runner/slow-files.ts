@@ -99,6 +99,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/recovery/replica-check.test.ts',
   'test/cluster/placement/replication-factor.test.ts',
   'test/cluster/requests/last-marks.test.ts',
+  'test/cluster/requests/outage-errors.test.ts',
   'test/cluster/requests/reused-ids.test.ts',
   'test/cluster/admin/revert.test.ts',
   'test/cluster/transactions/rewrite-limit.test.ts',

@@ -18,7 +18,7 @@ export interface Refresh {
 }
 
 export interface Fetched<Data> extends Reply<Data> {
-  /** This is the reply for earlier parameters or an earlier revision, and the next is on its way. */
+  /** The reply is for earlier parameters or an earlier revision, and the next is on its way. */
   readonly isLoading?: boolean
 }
 
