@@ -71,6 +71,24 @@ describe('the commit of a transaction', () => {
     assert.deepEqual([await run(docs.count()), await run(kv.getList('list'))], [1, ['a']])
   })
 
+  it('names Promise.allSettled to a function that catches the error of Promise.all', async () => {
+    const order = (all: (checks: Promise<unknown>[]) => Promise<unknown>) =>
+      kv.transact(async (tx) => {
+        const checks = ['x', 'y'].map(async (key) => {
+          await tx.get(key)
+          if (key === 'x') throw new Error('discontinued')
+          await tx.get(`stock:${key}`)
+        })
+        await all(checks).catch(() => undefined)
+        tx.put('order', 'rejected')
+      })
+    const refused = run(order((checks) => Promise.all(checks)))
+    await assert.rejects(refused, { code: 'INVALID_ARGUMENT', message: /Promise\.allSettled/ })
+    assert.equal(await run(kv.get('order')), undefined)
+    await run(order((checks) => Promise.allSettled(checks)))
+    assert.equal((await run(kv.get('order')))?.value, 'rejected')
+  })
+
   const forgotten: Record<string, (tx: Transaction) => void> = {
     'a read': (tx) => void tx.getInt('text'),
     'a pop': (tx) => void tx.listPop('text'),

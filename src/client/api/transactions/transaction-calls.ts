@@ -21,7 +21,9 @@ import { rethrown, withoutUnhandledRejections } from './unhandled-rejections.ts'
 
 const NOT_AWAITED =
   'the function of transact returned before one of its reads had ended, so nothing was written: ' +
-  'await every read, and use await Promise.all(keys.map(…)) in place of keys.forEach(async …)'
+  'await every read, and use await Promise.all(keys.map(…)) in place of keys.forEach(async …). ' +
+  'If the function catches the error of Promise.all, which rejects while its other reads still ' +
+  'run, use Promise.allSettled'
 
 export interface Failure {
   readonly thrown: unknown
