@@ -1,9 +1,7 @@
 /**
- * Recognizes a `partition` that selects nothing because the keys spell it differently: `orderedKey`
- * encodes its tags, and the rule `first` includes the prefix. The other spelling is only reported,
- * never selected, since it could be the name of another owner.
+ * The other spellings of a `partition`: `orderedKey` encodes its tags, and the rule `first` includes
+ * the prefix. They are never read, since each could be the name of another owner.
  */
-import { RingKvError } from '../base/errors.ts'
 import { keyText, type Key } from '../base/ids.ts'
 import { orderedInteger, orderedText } from './ordered-parts.ts'
 import { quoted } from '../base/printable.ts'
@@ -39,30 +37,6 @@ export function otherPartitions({ selected, given, prefix, rule }: NamedPartitio
     names.push(partitionOf(given, rule))
   }
   return [...new Set(names)].filter((name) => name !== selected && /^[^}]+$/.test(name))
-}
-
-/**
- * Describes the mistake if the selected partition is empty and another that may be meant is not.
- * @param hasKeys whether the partition of this key has any with the prefix
- */
-export async function findMisnaming(
-  named: NamedPartition,
-  hasKeys: (partitionKey: Key) => Promise<boolean>,
-): Promise<string | undefined> {
-  for (const other of otherPartitions(named)) {
-    if (!(await hasKeys(`{${other}}` as Key))) continue
-    if (await hasKeys(`{${named.selected}}` as Key)) return undefined
-    return misnaming(named, `such keys are in the partition ${quoted(keyText(other))}`)
-  }
-  return undefined
-}
-
-/**
- * Whether a check has failed for good, as for a user who may not read other partitions. The empty
- * result then stands. After any other failure, nobody knows whether it is the one that was meant.
- */
-export function isUncheckable(error: unknown): boolean {
-  return error instanceof RingKvError && error.retry === 'no' && error.code !== 'DEADLINE'
 }
 
 export function misnaming(

@@ -97,11 +97,11 @@ export const CLIENTS: MutantGroup = {
       caughtBy: { tests: ['test/server/gateway/read/queries.test.ts'] },
     },
     {
-      name: 'misnamed-partition-is-empty',
-      rule: 'a read fails if the keys spell its partition differently',
-      where: 'src/client/api/reads/empty-partition.ts',
-      find: 'throw invalid(problem)',
-      put: 'return false',
+      name: 'misnamed-partition-commits',
+      rule: 'a transaction fails if it finds a partition empty and writes under another spelling',
+      where: 'src/client/api/transactions/named-partitions.ts',
+      find: 'misnamed !== undefined',
+      put: 'false',
       caughtBy: { tests: ['test/client/api/collections/misnamed-partitions.test.ts'] },
     },
     {

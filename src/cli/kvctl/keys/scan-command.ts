@@ -11,7 +11,6 @@ import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Column, Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
 import { partitionField } from '../../../client/api/options/partition-option.ts'
-import { checkEmptyPartition } from '../../../client/api/reads/empty-partition.ts'
 import { partitionFlag, partitionOption, type PartitionFlag } from './partition-flag.ts'
 import { keysOfCollection } from './stored-collections.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
@@ -79,8 +78,7 @@ Examples:
       if (keys.prefix !== undefined) checkBounds(options, keys.prefix)
       const partition = partitionField(kv.core, partitionOption(flags))
       const rows = kv.scan({ ...options, ...keys, ...partition, ...readOptions(kv, flags) })
-      if (!(await printRows(session.output, rows, flags.keysOnly === true)))
-        await checkEmptyPartition(kv.core, { ...options, ...keys, ...partitionOption(flags) })
+      await printRows(session.output, rows, flags.keysOnly === true)
     })
 }
 
@@ -126,7 +124,7 @@ export async function printRows(
   rows: AsyncIterable<KeyedEntry>,
   keysOnly: boolean,
   fields: readonly string[] = [],
-): Promise<boolean> {
+): Promise<void> {
   let batch: KeyedEntry[] = []
   let any = false
   for await (const row of rows) {
@@ -144,7 +142,6 @@ export async function printRows(
   if (!output.structured && output.format !== 'name' && (batch.length > 0 || !any)) {
     printTable(output, batch, keysOnly, fields)
   }
-  return any
 }
 
 export function printTable(

@@ -12,7 +12,6 @@ import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import { partitionField } from '../../../client/api/options/partition-option.ts'
-import { checkingPartition } from '../../../client/api/reads/empty-partition.ts'
 import { partitionFlag, partitionOption, type PartitionFlag } from './partition-flag.ts'
 import { keysOfCollection } from './stored-collections.ts'
 import { formatTimestamp, parseTime } from '../../../syntax/times.ts'
@@ -82,14 +81,8 @@ Examples:
         ...partitionField(kv.core, partitionOption(flags)),
         initial: flags.initial === true,
       })
-      const selection = { ...options, ...keys, ...partitionOption(flags) }
       let printed = 0
-      for await (const event of checkingPartition(
-        kv.core,
-        selection,
-        events,
-        (it) => 'key' in it,
-      )) {
+      for await (const event of events) {
         printEvent(session.output, event)
         if ('key' in event && ++printed >= limit) return
       }

@@ -28,7 +28,6 @@ import {
   stepOf,
   transactionOf,
 } from '../options/transaction-option.ts'
-import { checkEmptyPartition, checkingPartition } from '../reads/empty-partition.ts'
 import type { CountOptions, QueryOptions, QueryPage } from '../reads/query.ts'
 import type { WatchChange, WatchOptions, WatchProgress, WatchSynced } from '../reads/watch.ts'
 import type { Transaction, TransactionRead } from '../transactions/transaction.ts'
@@ -281,7 +280,6 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
         ...('partition' in own && this.partitionField(partition!)),
       }
       const page = await this.whileCurrent(client.scanPage<T>({ ...rest, ...range }))
-      if (page.rows.length === 0) await checkEmptyPartition(this.kv.core, { ...own, ...range })
       return { ...page, rows: page.rows.map((row) => this.withId(row)) }
     })
   }
@@ -337,9 +335,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
       if (step.done === true || !('key' in step.value)) return step
       return { done: false, value: this.withId(step.value) }
     }
-    const selection = { ...this.own(options), prefix: this.prefixBytes }
-    const items = checkingPartition(this.kv.core, selection, events, (event) => 'key' in event)
-    return items as AsyncGenerator<CollectionEvent<T>, void, undefined>
+    return events as AsyncGenerator<CollectionEvent<T>, void, undefined>
   }
 
   /**
@@ -357,9 +353,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     const { name, keyspace } = this
     const target = { name, keyspace, index, prefix: keyOfBytes(this.prefixBytes) }
     const { core } = this.kv
-    const results = watchQuery(core, target, options, (row) => this.withId(row as KeyedEntry<T>))
-    const selection = { ...(options as WatchQueryOptions), keyspace, prefix: this.prefixBytes }
-    return checkingPartition(core, selection, results, ({ rows }) => rows.length > 0)
+    return watchQuery(core, target, options, (row) => this.withId(row as KeyedEntry<T>))
   }
 
   /** Makes a call for one document, in the transaction of `options` if there is one. */

@@ -37,7 +37,6 @@ import { storedDocument, storedQuery } from '../live/stored-form.ts'
 import { OPTIONS } from '../options/option-keys.ts'
 import type { CallOptions } from '../options/options.ts'
 import { partitionField } from '../options/partition-option.ts'
-import { checkEmptyPartition } from '../reads/empty-partition.ts'
 import {
   count,
   pageLimit,
@@ -93,12 +92,6 @@ export class TransactionSelections implements SelectionClient {
 
   query<V>(collection: string, index: string, options: QueryOptions): Promise<QueryPage<V>>
   async query(collection: string, index: string, options: QueryOptions): Promise<QueryPage> {
-    const page = await this.page(collection, index, options)
-    if (page.rows.length === 0) await checkEmptyPartition(this.core, { ...options, collection })
-    return page
-  }
-
-  private async page(collection: string, index: string, options: QueryOptions): Promise<QueryPage> {
     OPTIONS.query.require(options)
     refuseCallOptions(options)
     const [limit, { cursor }] = [pageLimit(options), options]
@@ -126,16 +119,6 @@ export class TransactionSelections implements SelectionClient {
     ;(name ? OPTIONS.count : OPTIONS.countPrefix).require(options)
     refuseCallOptions(options)
     if (this.isSnapshot) return count(this.core, name, options, this.tx.readStored)
-    const counted = await this.validatedCount(name, options)
-    if (counted === 0)
-      await checkEmptyPartition(this.core, { ...options, prefix: keyBytes(this.prefix) })
-    return counted
-  }
-
-  private async validatedCount(
-    name: IndexName | undefined,
-    options: CountOptions,
-  ): Promise<number> {
     const limit = checkLimit(options.limit)
     if (name === undefined) {
       const keys = { keyspace: options.keyspace!, ...partitionField(this.core, options) }

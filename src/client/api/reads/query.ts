@@ -13,7 +13,6 @@ import type { ClientCore, Invocation } from '../client-core.ts'
 import type { CallOptions, KeyspaceOptions } from '../options/options.ts'
 import { partitionField, type PartitionOption } from '../options/partition-option.ts'
 import { getMany } from '../writes/batch.ts'
-import { checkEmptyPartition } from './empty-partition.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { QueryIteration } from './query-iteration.ts'
 import { fillPage, unlessTooOld } from './scan-page.ts'
@@ -151,9 +150,7 @@ export async function query(
 ): Promise<QueryPage> {
   const limit = pageLimit(options)
   const request = queryRequest(core, name, options)
-  const page = await readPage(sendNow(core, options), request, options.cursor, limit)
-  if (page.rows.length === 0) await checkEmptyPartition(core, { ...options, ...name })
-  return page
+  return readPage(sendNow(core, options), request, options.cursor, limit)
 }
 
 /** See `RingKvClient.queryAll`. */
@@ -178,7 +175,6 @@ export function queryAll(
     })
     try {
       interruption.follow(options.signal)
-      let isEmpty = true
       let left = limit
       for await (const rows of iteration.batches(() => Math.min(pageRows, left))) {
         for (const row of rows.slice(0, left)) {
@@ -187,9 +183,7 @@ export function queryAll(
         }
         left -= rows.length
         if (left <= 0) return
-        isEmpty &&= rows.length === 0
       }
-      if (isEmpty) await checkEmptyPartition(core, { ...call, ...name })
     } catch (error) {
       if (!interruption.isClosedByConsumer(error)) throw withCallerStack(error)
     } finally {
@@ -232,7 +226,6 @@ export async function count(
       throw countFailed(error, counted, leftMs)
     })
   } while (cursor.length > 0)
-  if (counted === 0) await checkEmptyPartition(core, { ...options, ...name })
   return counted
 }
 

@@ -3,7 +3,7 @@ import { hasCode, invalid } from '../../../base/errors.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../../wire/entries.ts'
 import type { ClientCore } from '../client-core.ts'
-import { checkEmptyRange, checkScannedPartition } from './partition-bounds.ts'
+import { checkScannedPartition } from './partition-bounds.ts'
 import { checkPageRows, routeOf, scanRequest, type ScanRange } from './scan-request.ts'
 
 const LIMIT_DEFAULT = 100
@@ -58,7 +58,6 @@ export async function scanPage(
       },
     ),
   )
-  if (page.rows.length === 0) await checkEmptyRange(core, request, options)
   return { ...page, keyspaceId }
 }
 

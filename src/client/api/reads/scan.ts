@@ -8,7 +8,7 @@ import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../../wire/entries.ts'
 import { toKey } from '../../wire/keys.ts'
-import { checkEmptyRange, checkScannedPartition } from './partition-bounds.ts'
+import { checkScannedPartition } from './partition-bounds.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { anyReplicaOf } from '../options/options.ts'
 import {
@@ -95,7 +95,6 @@ async function* rowsOf(
         yield row
       }
     }
-    if (found === 0) await checkEmptyRange(core, request, { ...options, signal })
     interruption.check()
   } catch (error) {
     if (!interruption.isClosedByConsumer(error)) throw withCallerStack(error)

@@ -31,7 +31,6 @@ import {
   type ListPositions,
   type PopEnd,
 } from '../options/list-options.ts'
-import { checkEmptyRange } from '../reads/partition-bounds.ts'
 import type { SendRead } from '../reads/query.ts'
 import { lengthIn, popIn, rangeIn, type ListHost } from './transaction-lists.ts'
 import { encodeOperation, type AnyWriteOperation } from '../writes/operations.ts'
@@ -272,9 +271,7 @@ export class Transaction {
   scan(options: Partial<TransactionScan> | TransactionTagScan = {}): Promise<KeyedEntry[]> {
     return this.call(async () => {
       SCAN_KEYS.require(options)
-      const { rows, range } = await this.scanning(options)
-      if (rows.length === 0) await checkEmptyRange(this.core, range, options)
-      return rows
+      return (await this.scanning(options)).rows
     })
   }
 

@@ -10,7 +10,7 @@ import { boundsOf, toKey, type KeyInput, type KeyRange } from '../../wire/keys.t
 import { actorField, type WriteOptions } from '../options/options.ts'
 import { markPartial } from './resolve.ts'
 import { scan } from '../reads/scan.ts'
-import { checkEmptyRange, checkPartition } from '../reads/partition-bounds.ts'
+import { checkPartition } from '../reads/partition-bounds.ts'
 
 /** Initial number of keys per batch. */
 const BATCH_KEYS = 1000
@@ -59,11 +59,8 @@ export async function deleteRange(
     try {
       const { deleted, timestamp } = await deleteBatch(core, options, start, bound, keyspaceId)
       total = total === undefined || deleted === undefined ? undefined : total + deleted
-      if (bound === end && total === 0) {
-        // The rule of a new keyspace may have arrived only with the response.
-        checkBounds()
-        await checkEmptyRange(core, bounds, options)
-      }
+      // The rule of a new keyspace may have arrived only with the response.
+      if (bound === end && total === 0) checkBounds()
       if (bound === end) return { deleted: total, timestamp }
       start = bound
     } catch (error) {

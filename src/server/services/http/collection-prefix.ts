@@ -1,9 +1,7 @@
 /** Lets a route take the name of a collection in place of a prefix, and that of a partition. */
 import { invalid } from '../../../base/errors.ts'
-import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
-import { findMisnaming, isUncheckable } from '../../../model/misnamed-partition.ts'
+import { keyBytes, type Key } from '../../../base/ids.ts'
 import { keyOfPartition } from '../../../model/partition-name.ts'
-import { collectionNamed } from '../../../placement/state/collections.ts'
 import type { ApiRequest } from './route.ts'
 import { bytesOfParameter } from './target.ts'
 
@@ -18,32 +16,6 @@ export function partitionKeyOf(request: ApiRequest<Partition>): Uint8Array | nul
   if (query.partitionOf !== undefined) throw invalid('send partition or partitionOf, not both')
   const rule = exchange.options.cluster.view.keyspaceNamed(keyspace)?.partition
   return keyBytes(keyOfPartition(query.partition as Key, rule))
-}
-
-/**
- * Call it after an empty result.
- * @throws RingKvError INVALID_ARGUMENT if the keys spell the request's `partition` differently, and
- *   the error of a read if that cannot be found out in time
- */
-export async function checkEmptyPartition(
-  request: ApiRequest<Partition & Selection>,
-): Promise<void> {
-  const { exchange, keyspace, query } = request
-  const stored = exchange.options.cluster.view.keyspaceNamed(keyspace)
-  if (query.partition === undefined || stored === undefined) return
-  const collection = collectionNamed(stored, query.collection ?? '')
-  const prefix = collection?.prefix ?? keyOfBytes(bytesOfParameter(query.prefix) ?? Buffer.of())
-  const name = query.partition as Key
-  const hasKeys = (key: Key): Promise<boolean> => {
-    const keys = { keyspace, prefix: keyBytes(prefix), partitionOf: keyBytes(key), limit: 1 }
-    return exchange.ask('countPartition', keys, ({ count }) => Boolean(count!.count))
-  }
-  const named = { selected: name, given: name, prefix, rule: stored.partition }
-  const problem = await findMisnaming(named, hasKeys).catch((error: unknown) => {
-    if (isUncheckable(error)) return undefined
-    throw error
-  })
-  if (problem !== undefined) throw invalid(problem)
 }
 
 /** @throws RingKvError INVALID_ARGUMENT, NOT_FOUND, PERMISSION_DENIED */

@@ -3,7 +3,6 @@ import { hasCode } from '../../../base/errors.ts'
 import type { FilterReader } from '../../../model/filter-reader.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOfBase64 } from '../../../versions/json/notation.ts'
-import { checkEmptyPartition } from './collection-prefix.ts'
 import { createdAfter } from './created-keys.ts'
 import { jsonText, RawJson } from './json-writer.ts'
 import { opaqueText } from './notation.ts'
@@ -78,7 +77,6 @@ export async function pageReply(
   } catch (error) {
     if (kind === 'scan' || !hasCode(error, 'SNAPSHOT_TOO_OLD')) throw error
   }
-  if (rows.length === 0) await checkEmptyPartition(call)
   const next = opaqueText(cursor)
   return jsonReply({ rows, cursor: filter?.nextCursor(next) ?? next ?? null, readAt })
 }

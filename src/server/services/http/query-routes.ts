@@ -8,7 +8,7 @@ import { collectionNamed } from '../../../placement/state/collections.ts'
 import { bytesOfBase64 } from '../../../versions/json/notation.ts'
 import { JsonReader } from '../../../versions/json/reader.ts'
 import { canonicalValue } from '../../gateway/codec/query-codec.ts'
-import { checkEmptyPartition, partitionKeyOf, prefixOf } from './collection-prefix.ts'
+import { partitionKeyOf, prefixOf } from './collection-prefix.ts'
 import type { Exchange } from './exchange.ts'
 import { opaqueText } from './notation.ts'
 import { pageReply } from './page-reply.ts'
@@ -67,7 +67,6 @@ export const countRoute: Route<CountQuery> = {
     const counted = await exchange.ask(kind, request, (reply) => reply.count!, timeoutMs)
     const next = reader.nextCursor(opaqueText(counted.cursor)) ?? undefined
     reader.check()
-    if (!counted.count && next === undefined) await checkEmptyPartition(call)
     return jsonReply({ count: counted.count ?? 0, readAt: counted.readAt ?? 0, cursor: next })
   },
 }

@@ -9,7 +9,7 @@ import { inTime } from '../../../base/sleep.ts'
 import type { SyncBatch } from '../../../net/wire/synced-watch.ts'
 import { changeEvents, syncedEvents, type WatchEvents } from '../../../net/wire/watch-events.ts'
 import { bytesOfBase64 } from '../../../versions/json/notation.ts'
-import { checkEmptyPartition, partitionKeyOf, prefixOf } from './collection-prefix.ts'
+import { partitionKeyOf, prefixOf } from './collection-prefix.ts'
 import { jsonText } from './json-writer.ts'
 import { EVENTS_TYPE } from './media-types.ts'
 import { opaqueText } from './notation.ts'
@@ -71,7 +71,6 @@ async function watch(request: ApiRequest<WatchQuery>): Promise<Reply | undefined
   const { scheduler } = exchange.options
   const body = { ...watchRequestOf(request), prefix: await prefixOf(request) }
   const resumedAt = opaqueText(body.token)
-  if (resumedAt === undefined) await checkEmptyPartition(request)
   const host = streamHost(exchange, body)
   const events = (request.query.initial === true ? syncedEvents : changeEvents)(body, host)
   request.detach()

@@ -8,9 +8,9 @@ import {
   type Transaction,
 } from '../../../../src/client/index.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
+import { Gateway } from '../../../../src/server/gateway/gateway.ts'
 import { OrderedData } from '../../../cluster/rig/ordered-data.ts'
 import { RigAdmin } from '../../../cluster/rig/rig-admin.ts'
-import { delayReads } from '../../../cluster/rig/slow-reads.ts'
 
 type Partition = Required<PartitionOption>['partition']
 type Seats = Collection<{ n: number }>
@@ -45,7 +45,7 @@ const SPELLINGS: Record<string, Spelling> = {
 
 const REFUSAL = { code: 'INVALID_ARGUMENT', message: /as the keys spell it/ }
 
-describe('a misnamed partition', () => {
+describe('a partition that other keys spell differently', () => {
   let data: OrderedData
   let collections = 0
 
@@ -59,30 +59,28 @@ describe('a misnamed partition', () => {
     return run(data.kv.defineCollection<{ n: number }>(name, definition))
   }
 
-  async function watchFor(items: AsyncGenerator<unknown, void>): Promise<void> {
-    const consumed = (async () => {
-      while ((await items.next()).done !== true);
-    })()
-    await Promise.race([consumed, data.kv.core.pause(3000, undefined)])
-    await Promise.all([items.return(), consumed])
+  /** The items of a watch within three seconds. */
+  async function watched<Item>(items: AsyncGenerator<Item, void>): Promise<Item[]> {
+    const all = Array.fromAsync(items)
+    await Promise.race([all, data.kv.core.pause(3000, undefined)])
+    await items.return()
+    return all
   }
 
+  /** Each returns the number of documents that it finds. */
   const READS: Record<string, (seats: Seats, partition: Partition) => Promise<unknown>> = {
-    query: (seats, partition) => seats.query('byN', { partition }),
-    queryAll: ({ name, keyspace }, partition) =>
-      data.kv.queryAll(name, 'byN', { keyspace, partition }).next(),
+    query: async (seats, partition) => (await seats.query('byN', { partition })).rows.length,
+    queryAll: async ({ name, keyspace }, partition) =>
+      (await Array.fromAsync(data.kv.queryAll(name, 'byN', { keyspace, partition }))).length,
     count: (seats, partition) => seats.count({ partition }),
     'count by index': (seats, partition) => seats.count('byN', { partition }),
-    list: (seats, partition) => seats.list({ partition }),
-    watch: (seats, partition) => watchFor(seats.watch({ partition })),
-    watchQuery: (seats, partition) => watchFor(seats.watchQuery('byN', { partition })),
-    'first result of watchQuery': async (seats, partition) => {
-      const results = seats.watchQuery('byN', { partition })
-      await results.next()
-      await results.return()
-    },
+    list: async (seats, partition) => (await seats.list({ partition })).rows.length,
+    watch: async (seats, partition) =>
+      (await watched(seats.watch({ partition, initial: true }))).filter((it) => 'key' in it).length,
+    watchQuery: async (seats, partition) =>
+      (await watched(seats.watchQuery('byN', { partition })))[0]?.rows.length,
     'strict query': (seats, partition) =>
-      inTransaction((tx) => seats.query('byN', { tx, partition })),
+      inTransaction(async (tx) => (await seats.query('byN', { tx, partition })).rows.length),
     'strict count': (seats, partition) => inTransaction((tx) => seats.count({ tx, partition })),
     'snapshot count': (seats, partition) =>
       inTransaction((tx) => seats.count({ tx, partition }), true),
@@ -110,52 +108,52 @@ describe('a misnamed partition', () => {
       assert.equal(await run(seats.count()), 2)
     })
 
-    it(`fails every read of keys with ${what}`, async () => {
+    it(`is empty for every read, beside keys with ${what}`, async () => {
+      const seats = await define(keyspace)
+      await run(seats.put(id(1), { n: 1 }))
       for (const [name, read] of Object.entries(READS)) {
-        const seats = await define(keyspace)
-        await run(read(seats, wrong))
-        await run(seats.put(id(1), { n: 1 }))
-        await run(read(seats, right(seats.prefix)))
-        await assert.rejects(run(read(seats, wrong)), REFUSAL, name)
+        assert.equal(await run(read(seats, right(seats.prefix))), 1, name)
+        assert.equal(await run(read(seats, wrong)), 0, name)
       }
     })
   }
 
-  it('is noticed by a client without the definition, and by a watch that starts early', async () => {
-    const [queried, watched] = [await define('first'), await define()]
-    await run(queried.put('acme:1', { n: 1 }))
-    const other = await data.sdk.connect('bob')
-    const query = other.query(queried.name, 'byN', { keyspace: 'first', partition: 'acme' })
-    await assert.rejects(run(query), /"seat\d+:acme"/)
-    const watching = assert.rejects(watchFor(watched.watch({ partition: 'A B' })), /"A\$20B"/)
-    await data.cluster.time.pass(1000)
-    await run(Promise.all([watching, watched.put(tagged('A B')(1), { n: 1 })]))
-  })
-
-  it('is noticed by a slow check, and is not taken for empty if the check times out', async () => {
+  it('takes no more requests to read than one with keys', async () => {
     const seats = await define()
-    await run(seats.put(tagged('A B')(1), { n: 1 }))
-    const checks = delayReads(data.cluster.time, 3000, ({ body }) => body === 'countPartition')
-    for (const name of ['query', 'list', 'strict query'])
-      await assert.rejects(run(READS[name]!(seats, 'A B')), REFUSAL, name)
-    assert(checks.length >= 3)
-    const hurried = seats.query('byN', { partition: 'A B', timeoutMs: 1000 })
-    await assert.rejects(run(hurried), { code: /^(DEADLINE|NO_QUORUM)$/ })
-    await data.cluster.time.pass(5000)
+    await run(seats.put('{8}1', { n: 1 }))
+    const requests = sinon.spy(Gateway.prototype, 'request')
+    for (const [name, read] of Object.entries(READS)) {
+      const counts = []
+      for (const partition of ['8', '7']) {
+        requests.resetHistory()
+        await run(read(seats, partition))
+        // A watch polls for as long as it runs.
+        counts.push(requests.args.filter(([, { body }]) => !/watch/i.test(body!)).length)
+      }
+      assert.equal(counts[1], counts[0], name)
+      if (name === 'query') assert.deepEqual(counts, [1, 1])
+    }
   })
 
-  it('is noticed in a range without tags by a slow check, which a range with tags needs once', async () => {
-    await data.put(['plain:ada:1', 'tagged:{bob}:1'])
-    const isCheck = ({ scan }: wire.Request): boolean => scan?.partitionOf?.length === 0
-    const checks = delayReads(data.cluster.time, 3000, isCheck)
-    const page = (prefix: string, timeoutMs = 10_000) =>
-      run(data.kv.scanPage({ prefix, partitionOf: 'ada', timeoutMs }))
-    await assert.rejects(page('plain:'), { code: 'KEY_INVALID', message: /have no \{tag\}/ })
-    await assert.rejects(page('plain:', 1000), { code: /^(DEADLINE|NO_QUORUM)$/ })
-    await data.cluster.time.pass(5000)
-    checks.length = 0
-    for (let i = 0; i < 3; i++) assert.deepEqual((await page('tagged:')).rows, [])
-    assert.equal(checks.length, 1)
+  it('is empty for scans and deletions, whatever the other keys of the prefix are', async () => {
+    await data.put(['plain:1', 'plain:2'])
+    const range = { prefix: 'plain:', partitionOf: 'ada' }
+    assert.deepEqual((await run(data.kv.scanPage(range))).rows, [])
+    assert.deepEqual(await run(Array.fromAsync(data.kv.scan(range))), [])
+    assert.deepEqual(await run(inTransaction((tx) => tx.scan(range))), [])
+    assert.equal((await run(data.kv.deleteRange(range))).deleted, 0)
+  })
+
+  it('takes its first key in a transaction, although another spelling has keys', async () => {
+    const seats = await define()
+    for (const partition of ['a7', '7']) {
+      const take = async (tx: Transaction) => {
+        assert.equal(await seats.count({ tx, partition }), 0)
+        await seats.put(`{${partition}}1`, { n: 1 }, { tx })
+      }
+      await run(inTransaction(take))
+    }
+    assert.equal(await run(seats.count()), 2)
   })
 
   it('is not suspected if both spellings are partitions in use', async () => {

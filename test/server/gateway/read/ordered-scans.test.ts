@@ -184,11 +184,11 @@ describe('a scan in key order', () => {
       for (const [partitionOf, prefix] of [
         ['{bob}', 'note:{ada}:'],
         ['user:00001', 'user:'],
-        ['user:00001', 'other:'],
       ] as const)
         await assert.rejects(data.run(call({ partitionOf, prefix })), { code: 'KEY_INVALID' })
       for (const partitionOf of ['bob', '{bob}'])
-        for (const prefix of ['note:', 'nothing:']) await data.run(call({ partitionOf, prefix }))
+        for (const prefix of ['note:', 'user:', 'nothing:'])
+          await data.run(call({ partitionOf, prefix }))
     }
     const watch = kv.watch({ partitionOf: 'user:00001', prefix: 'user:' })
     await assert.rejects(data.run(watch.next()), { code: 'KEY_INVALID' })

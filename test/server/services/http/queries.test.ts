@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict'
-import sinon from 'sinon'
 import { defineCommand, isAccepted } from '../../../cluster/rig/query-model.ts'
-import { delayReads } from '../../../cluster/rig/slow-reads.ts'
 import { assertProblem, BASE, useApi, type ApiRig } from './api-rig.ts'
 
 const MINE = 'collection=issues&index=mine'
@@ -77,25 +75,21 @@ describe('queries and counts over HTTP', () => {
     assert.equal(raw.received.match(/event: put/g)?.length, 1)
   })
 
-  it('refuse an empty partition that the keys spell differently', async () => {
+  it('read an empty partition, although another spelling of it has keys', async () => {
     await api.ok(`PUT /keys/issue:${encodeURIComponent('{A$20B}#1')}`, { owner: 'ada' })
-    const reads = [`query?${MINE}`, `count?${MINE}`, 'count?prefix=is', 'scan?prefix=is']
-    for (const route of [...reads, 'watch?collection=issues']) {
-      const refusal = await api.send(`GET /${route}&partition=A%20B`)
-      assertProblem(refusal, 400, 'INVALID_ARGUMENT', /are in the partition "A\$20B"/)
+    for (const route of [`query?${MINE}`, `count?${MINE}`, 'count?prefix=is', 'scan?prefix=is']) {
+      const found = async (name: string) => {
+        const { json } = await api.ok(`GET /${route}&partition=${name}`)
+        return json.count ?? json.rows.length
+      }
+      assert.deepEqual([await found('A$20B'), await found('A%20B')], [1, 0], route)
     }
-    for (const route of reads)
-      for (const name of ['A$20B', 'B%20C']) await api.ok(`GET /${route}&partition=${name}`)
-  })
-
-  it('refuse such a partition even if its check is slow', async () => {
-    await api.ok(`PUT /keys/issue:${encodeURIComponent('{A$20B}#1')}`, { owner: 'ada' })
-    const checks = delayReads(api.cluster.time, 1000, ({ body }) => body === 'countPartition')
-    const refusal = await api
-      .send(`GET /query?${MINE}&partition=A%20B`)
-      .finally(() => sinon.restore())
-    assertProblem(refusal, 400, 'INVALID_ARGUMENT', /are in the partition "A\$20B"/)
-    assert.equal(checks.length, 2)
+    const raw = await api.connect()
+    raw.socket.write(
+      `GET ${BASE}/watch?collection=issues&partition=A%20B&initial=true HTTP/1.0\r\n\r\n`,
+    )
+    await api.until(() => raw.received.includes('event: synced'))
+    assert.doesNotMatch(raw.received, /event: put/)
   })
 
   it('reject bad parameters', async () => {
