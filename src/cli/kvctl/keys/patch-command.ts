@@ -24,9 +24,9 @@ Without --if-exists, a missing key counts as {}. Exit code 4 if a test fails or 
 exist.
 
 Examples:
-  kvctl patch user:1 '{"city":"Oslo","fax":null}'
-  kvctl patch cart '[{"op":"increment","path":"/items/0/qty","value":1}]'
-  kvctl patch post '[{"op":"include","path":"/tags","value":"news"}]' --omit-value`
+  kvctl patch user:1 '{"city":"Oslo","fax":null}' --if-exists
+  kvctl patch cart '[{"op":"increment","path":"/items/0/qty","value":1}]' --if-exists
+  kvctl patch post '[{"op":"include","path":"/tags","value":"news"}]' --if-exists --omit-value`
 
 export function addPatchCommand(program: KvctlCommand): void {
   program
