@@ -64,6 +64,11 @@ describe('ISO 8601 instants', () => {
       '2021-0101',
       '2021T10',
       '03/01/2021',
+      // Indexes have stored these as strings, so accepting them needs a new format.
+      '1890-01-01 12:00:00+00:53:28',
+      '10000-01-01 00:00:00+00',
+      '0044-03-15 BC',
+      'infinity',
     ]
     const times = [
       '',
