@@ -101,6 +101,7 @@ export function targetOf(
     ...(format === 'consul' && { consul: true }),
     ...((format === 'map' || format === 'etcd') && { format }),
     wholeRow,
+    numberRows: flags.numberRows,
     document,
     prefix: flags.target?.prefix,
     headerLine,

@@ -5,7 +5,8 @@ import { usageError } from '../base/exit.ts'
 import { inQuotes, withoutPaddedQuotes } from './csv-quotes.ts'
 import { rivalHeader } from './csv-titles.ts'
 import { FEW_ROWS, RECORD_BYTES_MAX } from './record.ts'
-import { fieldNamed, isIgnored, keyColumnsOf, type Field, type RowOptions } from './row.ts'
+import { keyChoicesOf } from './row-keys.ts'
+import { fieldNamed, isAmong, isIgnored, type Field, type RowOptions } from './row.ts'
 import { lineEndsIn } from './text-stream.ts'
 
 export interface HeaderOptions extends RowOptions {
@@ -22,6 +23,8 @@ export interface CsvLayout {
   readonly header: readonly string[]
   /** The field of each column; undefined if the column is unnamed or ignored. */
   readonly fields: readonly (Field | undefined)[]
+  /** The columns that form the key, in its order. */
+  readonly keyColumns: readonly number[]
   /** Whether the header names are padded with spaces, in which case cells are trimmed too. */
   readonly isPadded: boolean
   /** Whether the header has quotation marks. */
@@ -34,7 +37,7 @@ const LINE = /([^\r\n]*)(?:\r\n?|\n|$)/g
 /** A line, continued where a quoted name is wrapped. */
 const WRAPPED_LINE = /^((?:[^"\r\n]|"[^"]{0,200}")*)(?:\r\n?|\n|$)/
 /** The number of lines after a header that show whether it is one. */
-const SAMPLE_LINES = 20
+export const SAMPLE_LINES = 20
 
 /** Column counts are checked later, per row. */
 export function parserOptions(delimiter: string, ltrim: boolean): Options {
@@ -68,12 +71,13 @@ export function layoutByHeader(
     for (const delimiter of delimiters) {
       const [whole, text = ''] =
         wrapped && isWellQuoted(wrapped[1]!, delimiter) ? wrapped : [single, first]
-      if (!text.includes(delimiter)) continue
+      if (!text.includes(delimiter) && options.numberRows !== true) continue
       const names = cellsOf(text, delimiter, true).map(withoutPaddedQuotes)
-      const fields = keyColumnsOf(options)
-        .map((keyColumn) => names.map((name) => fieldNamed(name, { ...options, keyColumn })))
-        .find((candidate) => candidate.includes('key'))
-      if (fields === undefined || !(options.wholeRow ?? fields.includes('value'))) continue
+      const columnOf = (part: string): number => names.findIndex((name) => isAmong(name, [part]))
+      const keyColumn = keyChoicesOf(options).find((it) => !it.map(columnOf).includes(-1))
+      if (keyColumn === undefined) continue
+      const fields = names.map((name) => fieldNamed(name, { ...options, keyColumn }))
+      if (!(options.wholeRow ?? fields.includes('value'))) continue
       if (options.headerLine === undefined && at > 0) {
         const texts = lines.slice(0, line + SAMPLE_LINES).map((match) => match[1]!)
         checkTitles(texts.with(at, text), at, { delimiter, fields }, delimiters, options)
@@ -86,6 +90,7 @@ export function layoutByHeader(
         delimiter,
         header: names,
         fields: named,
+        keyColumns: keyColumn.map(columnOf),
         isPadded,
         isQuoted: text.includes('"'),
         ...place,
@@ -93,6 +98,15 @@ export function layoutByHeader(
     }
   }
   return undefined
+}
+
+/** The text of each line, with the following lines where a quoted cell continues on them. */
+export function headerTexts(head: string, delimiters: readonly string[]): string[] {
+  return [...head.matchAll(LINE)].map(({ index, 1: text = '' }) => {
+    if (text.split('"').length % 2 === 1) return text
+    const wrapped = WRAPPED_LINE.exec(head.slice(index))?.[1] ?? text
+    return delimiters.some((each) => isWellQuoted(wrapped, each)) ? wrapped : text
+  })
 }
 
 /** Whether the line breaks are in quoted cells, and not after a title's stray quotation mark. */
@@ -111,6 +125,7 @@ function checkTitles(
 ): void {
   const header = lines[at]!
   const titles = lines.slice(0, at).map((text) => (/^"?sep=."?$/.test(text) ? '' : text))
+  const namesSeveral = fields.filter((it) => it === 'key' || it === 'value').length > 1
   // A row may also name the key column inside a cell, between other delimiters.
   for (const each of delimiters.filter((it) => header.includes(it))) {
     const isSpaced = (text: string): boolean =>
@@ -128,7 +143,7 @@ function checkTitles(
       ...lines.slice(at),
     ].map((text) => cellsOf(text, each, true).map((cell) => cell.trim()))
     const keyColumn = each === delimiter ? fields.indexOf('key') : -1
-    const rival = rivalHeader(table, at, keyColumn, fields.includes('value'))
+    const rival = rivalHeader(table, at, keyColumn, namesSeveral)
     if (rival === undefined) continue
     const columns = options.wholeRow === true ? '--key-column' : '--key-column and --value-column'
     throw usageError(
@@ -163,6 +178,7 @@ export function layoutWithoutHeader(head: string, delimiters: readonly string[])
     line: 1,
     header: [],
     fields: ['key', 'value'],
+    keyColumns: [0],
     isPadded: false,
     isQuoted: false,
   }
@@ -181,7 +197,7 @@ function checkHeader(
     if (options.wholeRow === true && names.indexOf(names[column]!) < column) {
       throw usageError(`line ${line}: the column ${quoted(names[column]!)} is given twice`)
     }
-    if (field !== undefined && fields.indexOf(field) < column) {
+    if (field !== undefined && isAmong(names[column]!, names.slice(0, column))) {
       throw usageError(`line ${line}: the column ${quoted(field)} is given twice`)
     }
   }

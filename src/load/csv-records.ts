@@ -6,21 +6,22 @@ import { checkAccepted, OptionNeeded } from './ambiguity.ts'
 import { CsvCells, type CellOptions } from './csv-cells.ts'
 import type { CsvLayout, HeaderOptions } from './csv-header.ts'
 import { checkedCell, inQuotes } from './csv-quotes.ts'
-import { csvRows, neededColumns, type CsvRow, type QuoteOptions } from './csv-rows.ts'
-import { isFooter, withTotals } from './csv-totals.ts'
+import { csvRows, type CsvRow, type QuoteOptions } from './csv-rows.ts'
+import { isFooter, Totals } from './csv-totals.ts'
 import type { Dialect } from './dialect.ts'
 import { plainCell } from './extended-json.ts'
 import { FEW_ROWS, type InputRecord } from './record.ts'
 import {
   checkUnused,
   isIgnored,
+  OPTIONAL,
   rowOf,
   warnOfFraction,
   wholeRowOf,
   type Fields,
   type LoadRow,
 } from './row.ts'
-import { ColumnKinds } from './short-rows.ts'
+import { keyOfParts } from './row-keys.ts'
 import type { Member } from './target-collection.ts'
 import { PAUSE, type Chunks } from './text-stream.ts'
 
@@ -42,35 +43,20 @@ export async function* csvRecords(
 ): AsyncGenerator<InputRecord> {
   for (let line = 1; line < layout.line; line++) yield skipped(line)
   const reader = new CsvCells(layout, options)
-  let firstShortLine: number | undefined
-  const kinds = new ColumnKinds(layout.fields.length)
-  const onShortRow = ({ line, record }: CsvRow): void => {
-    const column = kinds.misplacedIn(record) + 1
-    if (column > 0) {
-      const problem = `the row is short, and cell ${column} fits only a later column, so add the missing cell`
-      checkAccepted('short-rows', options, problem)
-    }
-    firstShortLine ??= line
-    options.warn?.(
-      `line ${firstShortLine} is the first with fewer cells than the header; the last cells of such rows are read as empty`,
-    )
-  }
   const rows = withWidths(
-    batches(csvRows(chunks, layout, options), reader.dialect, kinds, options),
+    batches(csvRows(chunks, layout, options), reader.dialect, options),
     layout,
     options,
   )
-  const cellsOf = (row: CsvRow): string[] | undefined =>
-    hasContent(row) &&
-    !repeatsHeader(row.record, layout.header) &&
-    options.accept?.includes('totals') !== true
-      ? layout.fields.map((_, column) => row.record[column] ?? '')
-      : undefined
-  for await (const [row, isTotal] of withTotals(rows, cellsOf, options.isPipe === true)) {
-    const parse: InputRecord['parse'] = (bytesMax) => {
-      const checks = { width: row.width, reader, onShortRow, isTotal }
-      return loadRowOf(row, layout, options, checks, bytesMax)
-    }
+  const totals = options.accept?.includes('totals') === true ? undefined : new Totals()
+  let number = 0
+  for await (const row of rows) {
+    const isRow = hasContent(row) && !repeatsHeader(row.record, layout.header)
+    if (isRow) number++
+    const isTotal = isRow && totals?.add(row.record.slice(0, layout.fields.length)) === true
+    const checks = { width: row.width, reader, number, isTotal }
+    const parse: InputRecord['parse'] = (bytesMax) =>
+      loadRowOf(row, layout, options, checks, bytesMax)
     yield { line: row.line, size: row.size, parse }
     for (let line = row.line + 1; line <= row.lastLine; line++) yield skipped(line)
   }
@@ -83,7 +69,6 @@ export async function* csvRecords(
 async function* batches(
   rows: AsyncIterable<CsvRow | typeof PAUSE>,
   dialect: Dialect,
-  kinds: ColumnKinds,
   { isPipe = false }: CsvOptions,
 ): AsyncGenerator<CsvRow[]> {
   const held: CsvRow[] = []
@@ -99,7 +84,6 @@ async function* batches(
     for await (const row of rows) {
       if (row === PAUSE) continue
       dialect.observe(row.line, row.record)
-      kinds.observe(row.record)
       held.push(row)
       bytes += row.size
       if (hasContent(row)) count++
@@ -144,7 +128,8 @@ interface RowChecks {
   /** Maximum number of cells in a row, including empty ones. */
   readonly width: number
   readonly reader: CsvCells
-  readonly onShortRow: (row: CsvRow) => void
+  /** Counts the rows from 1. */
+  readonly number: number
   readonly isTotal: boolean
 }
 
@@ -152,7 +137,7 @@ function loadRowOf(
   row: CsvRow,
   layout: CsvLayout,
   options: CsvOptions,
-  { width, reader, onShortRow, isTotal }: RowChecks,
+  { width, reader, number, isTotal }: RowChecks,
   bytesMax: number | undefined,
 ): LoadRow | undefined {
   const { record, raw } = row
@@ -162,10 +147,7 @@ function loadRowOf(
   if (used === 0 || repeatsHeader(cells, header)) return undefined
   if (used > fields.length)
     throw usageError(`expected ${fields.length} columns, found ${used}: ${QUOTE_ADVICE}`)
-  if (cells.length < neededColumns(fields, options)) {
-    checkShortRow(row, layout, options)
-    onShortRow(row)
-  }
+  if (cells.length < fields.length) checkShortRow(row, layout, options)
   // Part of a cell has moved into a column that would otherwise be empty.
   if (cells.length > width && fields.length > 2) {
     const problem = `expected ${width} columns, found ${cells.length}: ${QUOTE_ADVICE}`
@@ -174,7 +156,8 @@ function loadRowOf(
       `${problem}; if rows end with a spare delimiter, specify --ignore-column ${width + 1}`,
     )
   }
-  if (isTotal) checkAccepted('totals', options, 'this looks like a total or a footer, so remove it')
+  if (isTotal)
+    checkAccepted('totals', options, 'this row is a total of the rows above, so remove it')
   const hasQuotes = raw?.includes('"') === true
   const isQuoted = (cell: string): boolean => hasQuotes && raw.includes(inQuotes(cell))
   const textAt = (column: number): string => {
@@ -182,6 +165,7 @@ function loadRowOf(
     const text = options.target ? plainCell(cell) : cell
     return isPadded && !isQuoted(cell) ? text.trimEnd() : text
   }
+  const key = keyOfParts(layout.keyColumns.map(textAt), number)
   const texts: Fields = {}
   for (const [column, field] of fields.entries()) {
     const name = header[column]?.trim() ?? ''
@@ -198,13 +182,13 @@ function loadRowOf(
       const text = textAt(column)
       members.push([name, reader.member(column, text, isQuoted(text))])
     }
-    return wholeRowOf(members, texts.key!, true, options, bytesMax)
+    return wholeRowOf(members, key, true, options, bytesMax)
   }
   const text = reader.value(fields.indexOf('value'), texts.value!)
   if (options.json === true || options.document === true) checkValueSize(text, bytesMax)
   const value = parseValue(text, options)
   if (options.json === true) warnOfFraction(text.trim(), value, options)
-  return rowOf(texts.key!, value, (field) => texts[field] ?? '', options)
+  return rowOf(key, value, (field) => texts[field] ?? '', options)
 }
 
 function checkUnnamed(column: number, options: CsvOptions): void {
@@ -214,19 +198,25 @@ function checkUnnamed(column: number, options: CsvOptions): void {
   )
 }
 
-/** Spreadsheets omit empty last cells. Throws a usage error if a row has lost others. */
+/**
+ * Some spreadsheets omit empty last cells. But a short row may also have lost a cell in its middle,
+ * which moves the later ones to other columns, and nothing in the file tells which has happened.
+ */
 function checkShortRow(
   { record, isUnended }: CsvRow,
   { fields }: CsvLayout,
-  { wholeRow }: CsvOptions,
+  options: CsvOptions,
 ): void {
+  const omitsOptional = fields.slice(record.length).every((it) => it && OPTIONAL.includes(it))
+  if (omitsOptional && !fields.includes(undefined)) return
   const problem = `expected ${fields.length} columns, found ${record.length}`
   if (isUnended === true)
     throw usageError(
       `${problem}: the input seems cut off; if it is whole, end it with a line break`,
     )
-  const isText = record.length === 1 && (wholeRow !== true || isFooter(record[0]!))
-  if (isText || record.length <= fields.indexOf('key')) throw usageError(problem)
+  const isText = record.length === 1 && (options.wholeRow !== true || isFooter(record[0]!))
+  if (isText || record.length <= fields.lastIndexOf('key')) throw usageError(problem)
+  checkAccepted('short-rows', options, `${problem}, so cells may be in the wrong column`)
 }
 
 /** Concatenated files repeat their header, possibly with a byte order mark, in the middle. */

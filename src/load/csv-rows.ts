@@ -93,9 +93,9 @@ export async function* csvRows(
 }
 
 /** The number of cells up to the last one that a row stores. */
-export function neededColumns(fields: CsvLayout['fields'], { wholeRow }: RowOptions): number {
+function neededColumns(fields: CsvLayout['fields'], { wholeRow }: RowOptions): number {
   if (wholeRow === true) return fields.length
-  return Math.max(fields.indexOf('key'), fields.indexOf('value')) + 1
+  return Math.max(fields.lastIndexOf('key'), fields.indexOf('value')) + 1
 }
 
 /** Separates the rows that a quotation mark has joined, and reports how quotes were read. */

@@ -22,13 +22,13 @@ const ROWS_MIN = 3
 /**
  * The index of the first line above `at` that could be the header in its place, or undefined.
  * @param keyColumn where the line at `at` names the key column, or -1
- * @param namesValue whether it names the value column too, which a row hardly does
+ * @param namesSeveral whether it also names another column of the key or the value, which a row hardly does
  */
 export function rivalHeader(
   table: readonly Line[],
   at: number,
   keyColumn: number,
-  namesValue: boolean,
+  namesSeveral: boolean,
 ): number | undefined {
   const line = table[at]!
   const width = widthOf(line)
@@ -37,7 +37,7 @@ export function rivalHeader(
   const key = line[keyColumn] ?? ''
   const hasCode = ({ [keyColumn]: cell = '' }: Line): boolean =>
     CODE.test(cell) && cell.length === key.length && shapeOf(cell) === shapeOf(key)
-  const isAmongCodes = !namesValue && rows.filter(hasCode).length > rows.length / 2
+  const isAmongCodes = !namesSeveral && rows.filter(hasCode).length > rows.length / 2
   // Data frames write no name for their first column.
   const isAsWide = (cells: Line): boolean =>
     (widthOf(cells) >= width && cells.filter(Boolean).length > Math.max(1, width / 2)) ||
@@ -50,7 +50,7 @@ export function rivalHeader(
     rows.length > 0 &&
     below.slice(0, rows.length).every((cells) => widthOf(cells) > 0)
   const standsOut = isSetApart || headsNumbers(line, rivals, rows)
-  if (namesValue) return !standsOut && areRows(rivals, rows) ? rival : undefined
+  if (namesSeveral) return !standsOut && areRows(rivals, rows) ? rival : undefined
   const followsCode = rivals.length > 1 && hasCode(rivals.at(-1)!)
   if (hasValue(line, rows) || (followsCode && (isAmongCodes || rows.length === 0))) return rival
   const isTitle = (cells: Line): boolean =>
@@ -60,6 +60,30 @@ export function rivalHeader(
   if (rivals.every(isTitle) && !line.some((cell) => /^\d|:$/.test(cell))) return undefined
   const isHeader = standsOut || namesColumns(line, keyColumn, rivals, rows)
   return isHeader && !isAmongCodes ? undefined : rival
+}
+
+/**
+ * Whether the first line can only be the header, where no name of a column is known.
+ * @param table its cells are not trimmed
+ */
+export function isEvidentHeader(table: readonly Line[], isBelowTitle: boolean): boolean {
+  const [line = [], ...below] = table.map((cells) => cells.map((cell) => cell.trim()))
+  const rows = below.filter((cells) => widthOf(cells) > 0)
+  const width = widthOf(line)
+  const most = (test: (cells: Line) => boolean): boolean =>
+    rows.filter(test).length > rows.length / 2
+  const isTitle = (cell: string): boolean => /^[{[]|:$/.test(cell) || isFigure(cell)
+  if (line.some(isTitle) || COMMENT.test(line[0] ?? '') || hasValue(line, rows)) return false
+  const [next, ...rest] = rows
+  if (next === undefined) return !isBelowTitle
+  if (most((cells) => widthOf(cells) > width)) return false
+  // Below a title, this line may also be a cell with a delimiter in a file of one column.
+  if (isBelowTitle ? !most((cells) => cells.length > 1) : next.length === 1) return false
+  const isSpaced = (cells: Line): boolean => cells.slice(1).every((cell) => cell.startsWith(' '))
+  const isProse = isSpaced(table[0]!) && !isSpaced(table[below.indexOf(next) + 1]!)
+  const isSetApart = below[0] !== next && widthOf(below[below.indexOf(next) + 1] ?? []) > 0
+  const mayBeNames = next.every((cell) => cell !== '' && !VALUE.test(cell))
+  return !isProse && !(mayBeNames && (isSetApart || headsNumbers(next, [], rest)))
 }
 
 /** Whether the line is unlike the rows in more than the cell that names the key column. */

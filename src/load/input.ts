@@ -6,12 +6,13 @@ import { UTF8_ADVICE } from '../base/text-encoding.ts'
 import { statesType } from '../syntax/values.ts'
 import { CONSUL_EXPORT, mayBecomeConsulExport } from './consul.ts'
 import { DELIMITERS, layoutByHeader, layoutWithoutHeader, type CsvLayout } from './csv-header.ts'
+import { keylessHeader } from './csv-keyless.ts'
 import { csvRecords, type CsvOptions } from './csv-records.ts'
 import { collectionRecords, detectCollection } from './json-collections.ts'
 import { elementRecords, lineRecords } from './json-records.ts'
-import type { InputRecord } from './record.ts'
-import { keyColumnsOf } from './row.ts'
-import { peek, textChunks, withPauses } from './text-stream.ts'
+import { FEW_ROWS, type InputRecord } from './record.ts'
+import { describeKeyColumns } from './row-keys.ts'
+import { lineEndsIn, peek, textChunks, withPauses } from './text-stream.ts'
 
 export const INPUT_FORMATS = ['json', 'csv', 'tsv', 'consul', 'etcd', 'map'] as const
 
@@ -62,9 +63,17 @@ export async function openInput(
   const isCsv = format === undefined ? !header || delimiter !== undefined : mayBeCsv
   const isJson = (text: string): boolean =>
     !isCsv && (JSON_LINE.test(text) || (JSON_ARRAY.test(text) && /\[\s*\S/.test(text)))
-  const layoutOf = (text: string, reading: InputOptions): CsvLayout | undefined =>
-    (header ? layoutByHeader : layoutWithoutHeader)(text, delimitersOf(options), reading)
+  const layoutOf = (text: string, reading: InputOptions): CsvLayout | undefined => {
+    const delimiters = delimitersOf(options)
+    if (!header) return layoutWithoutHeader(text, delimiters)
+    if (options.numberRows !== true) return layoutByHeader(text, delimiters, reading)
+    const { headerLine, delimiter } = keylessHeader(text, delimiters, reading)
+    return layoutByHeader(text, [delimiter], { ...reading, headerLine })
+  }
   const showsLayout = (text: string): boolean => {
+    // Without a key column, only the lines that follow tell the header from a title.
+    if (options.numberRows === true && lineEndsIn(text) < (options.headerLine ?? FEW_ROWS))
+      return false
     try {
       return mayBeCsv && text.trim() !== '' && !!layoutOf(text, { ...options, warn: () => {} })
     } catch {
@@ -122,13 +131,20 @@ export async function openInput(
 /** Throws a usage error for options that the others would leave without effect. */
 function checkOptions(options: InputOptions): void {
   const { format, wholeRow, keyColumn, valueColumn, ignoreColumn, int, bytes, header } = options
-  const { target, json, document } = options
+  const { target, json, document, numberRows } = options
   const isMapOfDocuments = format === 'map' && target !== undefined
   const columns =
-    keyColumn ?? valueColumn ?? (isMapOfDocuments ? undefined : (wholeRow ?? ignoreColumn))
+    keyColumn ??
+    numberRows ??
+    valueColumn ??
+    (isMapOfDocuments ? undefined : (wholeRow ?? ignoreColumn))
   if ((format === 'map' || format === 'etcd') && columns !== undefined) {
     throw usageError(`--format ${format} has no columns`)
   }
+  if (numberRows === true && keyColumn !== undefined)
+    throw usageError('specify --key-column or --number-rows, not both')
+  if (numberRows === true && wholeRow !== true)
+    throw usageError('--number-rows needs --collection or --whole-row')
   if (options.decimal !== undefined && (target ?? int ?? json ?? document) === undefined)
     throw usageError(
       '--decimal needs --collection, --int, --json or --document: other cells are text',
@@ -173,14 +189,15 @@ function wholeLinesOf(head: string): string {
 }
 
 function noHeader(head: string, options: InputOptions): Error {
-  const { keyColumn = 'key', valueColumn = 'value', wholeRow, target } = options
+  const { valueColumn = 'value', wholeRow, target } = options
   const columns =
     wholeRow === true
-      ? `column ${keyColumnsOf(options).map(quoted).join(' or ')}`
-      : `columns ${quoted(keyColumn)} and ${quoted(valueColumn)}`
-  const advice = target
-    ? 'name the column of the id with --key-column'
-    : 'name its columns with --key-column and --value-column, or use --no-header; --whole-row stores each row as a document'
+      ? `column ${describeKeyColumns(options)}`
+      : `columns ${describeKeyColumns(options)} and ${quoted(valueColumn)}`
+  const advice =
+    wholeRow === true
+      ? `name the column of the ${target ? 'id' : 'key'} with --key-column, or use --number-rows`
+      : 'name its columns with --key-column and --value-column, or use --no-header; --whole-row stores each row as a document'
   if (options.headerLine !== undefined)
     return usageError(`line ${options.headerLine} is no header with the ${columns}\n${advice}`)
   const first = /\S[^\r\n]*/.exec(head)![0]

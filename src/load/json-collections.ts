@@ -15,13 +15,13 @@ import { FEW_ROWS, type InputRecord } from './record.ts'
 import {
   fieldNamed,
   keyAmong,
-  keyColumnsOf,
   plainRow,
   valueOfField,
   wholeRowOf,
   type LoadRow,
   type RowOptions,
 } from './row.ts'
+import { keyChoicesOf } from './row-keys.ts'
 import { wrappedRecords } from './wrapper.ts'
 
 export type Collection = 'map' | 'etcd'
@@ -69,14 +69,17 @@ export async function detectCollection(
   const first = await nextText()
   const members = new Map(first?.startsWith('{') === true ? membersOfJson(first) : [])
   const names = [...members.keys()]
-  const { target, keyColumn, valueColumn, wholeRow } = options
-  const hasRows = (keyColumn ?? valueColumn) !== undefined || (wholeRow === true && !target)
+  const { target, keyColumn, numberRows, valueColumn, wholeRow } = options
+  const hasRows =
+    (keyColumn ?? numberRows ?? valueColumn) !== undefined || (wholeRow === true && !target)
   const mayBeMap = !isLines && !hasRows
   const wrapped = isLines ? undefined : wrappedRecords([...members])
-  const wrapsIds = keyColumnsOf(options).some((name) => wrapped?.text.includes(`"${name}"`))
+  const wrapsIds =
+    wrapped !== undefined &&
+    keyChoicesOf(options).some((names) => names.every((name) => wrapped.text.includes(`"${name}"`)))
   if (wholeRow === true && wrapsIds && (await nextText()) === undefined)
     throw new OptionNeeded(
-      `${wrapped!.problem}, or use --format json to store one row, or --format map`,
+      `${wrapped.problem}, or use --format json to store one row, or --format map`,
     )
   const fields = new Set(names.map((name) => fieldNamed(name, options)))
   const isRow = target ? hasId([...members], options) : fields.has('key') && fields.has('value')

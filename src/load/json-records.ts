@@ -14,9 +14,10 @@ export function parseLoadLine(
   line: string,
   options: RowOptions = {},
   bytesMax?: number,
+  number = 1,
 ): LoadRow | undefined {
   const text = jsonTextOf(line)
-  return text === '' ? undefined : rowOfJson(text, options, bytesMax)
+  return text === '' ? undefined : rowOfJson(text, options, number, bytesMax)
 }
 
 /** Trims and validates a record. Throws a usage error unless it is JSON or blank. */
@@ -42,6 +43,7 @@ export async function* lineRecords(
   chunks: Chunks,
   options: RowOptions,
 ): AsyncGenerator<JsonRecord> {
+  const recordOf = recordMaker(options)
   let line = 1
   let begun = ''
   let endedWithCr = false
@@ -53,11 +55,11 @@ export async function* lineRecords(
       begun += part
       if (begun.length > RECORD_BYTES_MAX) throw recordTooLong(line)
       if (index === parts.length - 1) break
-      yield recordOf(line++, begun, options)
+      yield recordOf(line++, begun)
       begun = ''
     }
   }
-  if (begun !== '') yield recordOf(line, begun, options)
+  if (begun !== '') yield recordOf(line, begun)
 }
 
 /** The elements of a JSON array, or a sequence of objects that span lines, as jq prints them. */
@@ -65,16 +67,22 @@ export async function* elementRecords(
   chunks: Chunks,
   options: RowOptions,
 ): AsyncGenerator<JsonRecord> {
+  const recordOf = recordMaker(options)
   const splitter = new ElementSplitter()
   for await (const chunk of chunks) {
-    for (const [line, text] of splitter.take(chunk)) yield recordOf(line, text, options)
+    for (const [line, text] of splitter.take(chunk)) yield recordOf(line, text)
   }
   splitter.end()
 }
 
-function recordOf(line: number, text: string, options: RowOptions): JsonRecord {
-  const parse: InputRecord['parse'] = (bytesMax) => parseLoadLine(text, options, bytesMax)
-  return { line, size: Buffer.byteLength(text) + 1, parse, text: () => jsonTextOf(text) }
+/** The returned function numbers the records that are not blank. */
+function recordMaker(options: RowOptions): (line: number, text: string) => JsonRecord {
+  let rows = 0
+  return (line, text) => {
+    const number = /\S/.test(text) ? ++rows : rows
+    const parse: InputRecord['parse'] = (bytesMax) => parseLoadLine(text, options, bytesMax, number)
+    return { line, size: Buffer.byteLength(text) + 1, parse, text: () => jsonTextOf(text) }
+  }
 }
 
 class ElementSplitter {

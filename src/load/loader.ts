@@ -2,10 +2,10 @@
  * Loads rows with many concurrent puts, and tracks the line up to which everything is stored so
  * that an interrupted load can resume there.
  *
- * The last line for a key wins, so the lines of one key are written sequentially. A put with an
- * unknown outcome is resolved first, because it could otherwise be applied after a later line. If
- * it cannot be resolved, the load fails and lists the put in `unresolved`, and the next load
- * resolves it before it starts.
+ * Unless keys must be unique, the last line for a key wins, so the lines of one key are written
+ * sequentially. A put with an unknown outcome is resolved first, because it could otherwise be
+ * applied after a later line. If it cannot be resolved, the load fails and lists the put in
+ * `unresolved`, and the next load resolves it before it starts.
  *
  * An invalid line is reported and skipped, and an ambiguous one stops the load. A put rejected with
  * OVERLOADED is retried until it is admitted. One that cannot reach the cluster aborts the load.
@@ -13,17 +13,18 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { messageOf } from '../base/message-of.ts'
 import { hasCode, RingKvError } from '../base/errors.ts'
-import type { Key } from '../base/ids.ts'
+import { keyText, type Key } from '../base/ids.ts'
+import { quoted } from '../base/printable.ts'
 import { isOutcomeUnknown, type UnresolvedOperation } from '../client/wire/errors.ts'
 import { unknownOutcomeText } from '../syntax/unknown-outcome.ts'
 import type { PutOptions } from '../client/index.ts'
 import { toKey, type KeyInput } from '../client/wire/keys.ts'
 import type { AnyValue } from '../client/wire/values.ts'
 import { CliError, exitCodeOf } from '../base/exit.ts'
-import { errorAt, OptionNeeded } from './ambiguity.ts'
+import { errorAt, OptionNeeded, READINGS } from './ambiguity.ts'
 import type { InputRecord } from './record.ts'
 import type { LoadRow } from './row.ts'
-import { SeenKeys } from './seen-keys.ts'
+import { KEYS_IN_MEMORY, SeenKeys } from './seen-keys.ts'
 
 /** The client methods that the loader uses. */
 export interface PutTarget {
@@ -46,6 +47,8 @@ export interface LoaderOptions {
   readonly inFlight: number
   /** Number of invalid lines that are skipped before the load aborts. */
   readonly errorsMax: number
+  /** Whether a row with the key of an earlier row stops the load. */
+  readonly hasUniqueKeys?: boolean
   /** Microseconds since 1970. */
   readonly now: () => number
   /** Returns the limit on a value. It is called once, and only if there is a large row. */
@@ -87,8 +90,8 @@ export class Loader {
   readonly counts: LoadCounts = { stored: 0, bad: 0, expired: 0, bytes: 0 }
   /** Puts that may still be applied although the load has ended. */
   readonly unresolved: UnresolvedOperation[] = []
-  /** The keys of the stored rows. */
-  readonly seen = new SeenKeys()
+  /** The keys of the stored rows or, if they must be unique, of all rows so far. */
+  readonly seen: SeenKeys
   /** The part of `counts.bytes` that an earlier run stored. */
   skippedBytes = 0
   private readonly target: PutTarget
@@ -109,6 +112,7 @@ export class Loader {
     this.target = target
     this.options = options
     this.lastDoneLine = skipLines
+    this.seen = new SeenKeys(options.hasUniqueKeys === true ? Infinity : KEYS_IN_MEMORY)
   }
 
   /** Every line up to this one (counted from 1) is done. */
@@ -129,13 +133,14 @@ export class Loader {
     try {
       for await (const record of records) {
         number++
+        if (record.size > SMALL_ROW_BYTES)
+          this.valueBytesMax ??= await this.options.valueBytesMax?.()
         if (number <= skip) {
+          if (this.options.hasUniqueKeys === true) this.rememberKey(record)
           this.counts.bytes += record.size
           this.skippedBytes += record.size
           continue
         }
-        if (record.size > SMALL_ROW_BYTES)
-          this.valueBytesMax ??= await this.options.valueBytesMax?.()
         await this.waitForCapacity()
         if (this.mustEnd) break
         this.start(number, record)
@@ -167,11 +172,35 @@ export class Loader {
       this.badLine(number, record, error)
       return
     }
+    if (this.options.hasUniqueKeys === true) this.checkUnique(line)
     this.inFlight++
     this.bytesInFlight += record.size
     const queue = this.waiting.get(line.key)
     if (queue === undefined) void this.putLines(line)
     else queue.push(line)
+  }
+
+  private checkUnique({ record, row, key }: Line): void {
+    const first = this.seen.add(row.keyspace, key, record.line)
+    if (first === undefined) return
+    throw new OptionNeeded(
+      `line ${record.line}: the key ${quoted(keyText(key))} is also that of a row in line ${first}\n` +
+        'to keep every row, repeat --key-column for more columns or use --number-rows, and delete any rows stored under the present keys; ' +
+        `--accept repeated-keys ${READINGS['repeated-keys']}`,
+    )
+  }
+
+  /** A row that an earlier run has stored must not be replaced either. */
+  private rememberKey(record: InputRecord): void {
+    let row: LoadRow | undefined
+    let key: Key | undefined
+    try {
+      row = record.parse(this.valueBytesMax)
+      key = row && toKey(row.key)
+    } catch {
+      // That run has reported the row, and not stored it.
+    }
+    if (key !== undefined) this.seen.add(row?.keyspace, key, record.line)
   }
 
   /** Puts the line, and then the lines queued behind it for the same key. */
@@ -201,7 +230,7 @@ export class Loader {
           throw new RingKvError('NO_QUORUM', 'the response was lost repeatedly')
       }
       this.counts.stored++
-      this.seen.add(keyspace, key)
+      if (this.options.hasUniqueKeys !== true) this.seen.add(keyspace, key, record.line)
       this.finish(number, record.size)
     } catch (error) {
       if (error instanceof RingKvError && BAD_ROW.has(error.code)) {

@@ -14,10 +14,17 @@ import { parseMoment } from '../syntax/times.ts'
 import { membersOfJson } from '../syntax/exact-json.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
 import { parseDocument, valueOfJson } from '../syntax/values.ts'
-import { checkAccepted, OptionNeeded, type AcceptOptions } from './ambiguity.ts'
+import { checkAccepted, OptionNeeded, READINGS, type AcceptOptions } from './ambiguity.ts'
 import { consulValue } from './consul.ts'
 import { plainJson } from './extended-json.ts'
-import { ID_FIELDS, objectText, type Member, type TargetCollection } from './target-collection.ts'
+import {
+  describeKeyColumns,
+  keyChoicesOf,
+  keyColumnsOf,
+  keyOfParts,
+  type KeyOptions,
+} from './row-keys.ts'
+import { objectText, type Member } from './target-collection.ts'
 import { wrappedRecords } from './wrapper.ts'
 
 export interface LoadRow {
@@ -31,16 +38,13 @@ export interface LoadRow {
   readonly keyspace: string | undefined
 }
 
-export interface RowOptions extends AcceptOptions {
-  readonly keyColumn?: string | undefined
+export interface RowOptions extends AcceptOptions, KeyOptions {
   /** If set, unknown fields are ignored. */
   readonly valueColumn?: string | undefined
   /** Fields to ignore, even `ttl`, `expiry` and `keyspace`. An unnamed column has its number. */
   readonly ignoreColumn?: readonly string[] | undefined
   /** Whether the value is the whole row, as a document. */
   readonly wholeRow?: boolean | undefined
-  /** With `wholeRow`: the key field holds the id of a document of this collection. */
-  readonly target?: TargetCollection | undefined
   /** Whether every value is a document, even a string, an integer or an array of those. */
   readonly document?: boolean
   /** Receives the same text for every row that a warning applies to. */
@@ -57,7 +61,7 @@ export type Fields = Partial<Record<Field, string>>
 /** Returns the text of a field, or empty text if it is not set. */
 type FieldText = (field: Field) => string
 
-const OPTIONAL: readonly Field[] = ['expiry', 'ttl', 'keyspace']
+export const OPTIONAL: readonly Field[] = ['expiry', 'ttl', 'keyspace']
 /**
  * Fields that `get` and `watch` print with a row. They describe the old version and are ignored.
  */
@@ -69,6 +73,8 @@ const CONSUL_ONLY = ['createindex', 'modifyindex', 'lockindex', 'session']
 const FIELD_BYTES_MAX = 1 << 16
 /** Matches valid JSON that is a number. */
 const NUMBER = /^-?\d/
+/** The `TTL` and `EXPIRETIME` that Redis gives a key without an expiry. */
+const PERMANENT = /^-1(?:[.,]0+)?$/
 const FRACTION_NOTICE =
   'a fraction is stored as a document, but a whole number as an integer; --document stores every value as a document'
 
@@ -80,9 +86,9 @@ const MICROS_BY_DIGITS: Readonly<Record<number, number>> = { 10: 1e6, 13: 1e3, 1
 
 /** The field that a column or JSON key names, in any letter case; undefined = none. */
 export function fieldNamed(name: string, options: RowOptions): Field | undefined {
-  const { keyColumn = 'key', valueColumn = 'value' } = options
+  const { valueColumn = 'value' } = options
   const plain = normalized(name)
-  if (plain === normalized(keyColumn)) return 'key'
+  if (isAmong(name, keyColumnsOf(options))) return 'key'
   if (options.wholeRow === true) return undefined
   if (plain === normalized(valueColumn)) return 'value'
   return isIgnored(name, options) ? undefined : OPTIONAL.find((field) => field === plain)
@@ -109,29 +115,42 @@ export function checkUnused(name: string, options: RowOptions): void {
   )
 }
 
-/** @param text valid JSON, trimmed. Throws a usage error for an invalid row. */
-export function rowOfJson(text: string, options: RowOptions, bytesMax?: number): LoadRow {
+/**
+ * Throws a usage error for an invalid row.
+ * @param text valid JSON, trimmed
+ * @param number counts the rows from 1
+ */
+export function rowOfJson(
+  text: string,
+  options: RowOptions,
+  number: number,
+  bytesMax?: number,
+): LoadRow {
   if (!text.startsWith('{')) throw usageError('not a JSON object with "key" and "value"')
   // A row may also be too large by the number of its fields.
   if (options.wholeRow === true && options.ignoreColumn === undefined)
     checkValueSize(text, bytesMax)
   const all = membersOfJson(text)
   if (options.wholeRow === true)
-    return wholeRowOf(all, keyAmong(all, options), false, options, bytesMax)
+    return wholeRowOf(all, keyAmong(all, options, number), false, options, bytesMax)
   const members = new Map(all)
   const fields: Fields = {}
   const unused: string[] = []
-  const { keyColumn = 'key', valueColumn = 'value' } = options
-  const spellings: Partial<Record<Field, string>> = { key: keyColumn, value: valueColumn }
+  const { valueColumn = 'value' } = options
+  const spellings = [...keyColumnsOf(options), valueColumn, ...OPTIONAL]
+  const used = new Set<string>()
   for (const [name, member] of members) {
     const field = fieldNamed(name, options)
-    const exact = field === undefined ? name : (spellings[field] ?? field)
+    const exact = field === undefined ? name : spellings.find((it) => isAmong(name, [it]))!
     // Beside "key", "Key" is an extra field.
     if (field === undefined || (name !== exact && members.has(exact))) unused.push(name)
-    else if (field in fields) throw usageError(`"${field}" is given twice`)
-    else fields[field] = member
+    else if (used.has(exact)) throw usageError(`"${field}" is given twice`)
+    else {
+      used.add(exact)
+      fields[field] = member
+    }
   }
-  if (fields.key === undefined) throw missingKey(all, options)
+  const key = keyAmong([...members], options, number)
   if (fields.value === undefined) {
     const advice = wrappedRecords(all)?.problem.concat(', or use --whole-row')
     throw usageError(
@@ -150,12 +169,7 @@ export function rowOfJson(text: string, options: RowOptions, bytesMax?: number):
     if (!isConsul || !(isUnsetFlags || isAmong(name, CONSUL_ONLY))) checkUnused(name, options)
   }
   const value = isConsul ? consulValue(fields.value) : valueOfField(fields.value, options, bytesMax)
-  return rowOf(
-    keyOfJson(fields.key, options),
-    value,
-    (field) => textOfJson(field, fields[field]),
-    options,
-  )
+  return rowOf(key, value, (field) => textOfJson(field, fields[field]), options)
 }
 
 /** @param text valid JSON, trimmed. Throws a usage error for an invalid value. */
@@ -195,44 +209,55 @@ export function wholeRowOf(
 export function keyAmong(
   members: readonly (readonly [string, string])[],
   options: RowOptions,
+  number = 0,
 ): KeyInput {
-  for (const keyColumn of keyColumnsOf(options)) {
-    const [, text] =
-      members.find(([name]) => name === keyColumn) ??
-      members.find(([name]) => normalized(name) === normalized(keyColumn)) ??
-      []
-    if (text === undefined) continue
+  for (const names of keyChoicesOf(options)) {
+    const texts = names.map((name) => memberNamed(members, name))
+    if (texts.includes(undefined)) continue
     if (
       options.target &&
-      keyColumn === 'key' &&
+      names.join() === 'key' &&
       new Map(members).get('value')?.startsWith('{"json":')
     )
       throw usageError(
         'this row is from a dump and has its whole key: load it without --collection',
       )
-    if (options.target === undefined) return keyOfJson(text, { keyColumn })
-    const id = plainJson(text, keyColumn, options)
-    if (/^\{\s*"\$/.test(id))
-      throw usageError(
-        `${quoted(keyColumn)} has a type without a text form; name another field with --key-column`,
-      )
-    return keyOfJson(id, { keyColumn })
+    const parts = names.map((name, at) => keyPartOf(texts[at]!, name, options))
+    return keyOfParts(parts, number)
   }
   throw missingKey(members, options)
 }
 
-/** The names under which the key is looked for, in order of preference. */
-export function keyColumnsOf({ keyColumn, target }: RowOptions): readonly string[] {
-  return keyColumn === undefined && target !== undefined ? ID_FIELDS : [keyColumn ?? 'key']
+/** The exact spelling is preferred to another letter case. */
+function memberNamed(
+  members: readonly (readonly [string, string])[],
+  wanted: string,
+): string | undefined {
+  const exact = members.find(([name]) => name === wanted)
+  return (exact ?? members.find(([name]) => isAmong(name, [wanted])))?.[1]
+}
+
+function keyPartOf(text: string, name: string, options: RowOptions): KeyInput {
+  if (options.target === undefined) return keyOfJson(text, name)
+  const id = plainJson(text, name, options)
+  if (/^\{\s*"\$/.test(id))
+    throw usageError(
+      `${quoted(name)} has a type without a text form; name another field with --key-column`,
+    )
+  return keyOfJson(id, name)
 }
 
 function missingKey(members: readonly (readonly [string, string])[], options: RowOptions): Error {
+  const named = options.keyColumn === undefined ? [] : keyColumnsOf(options)
+  const absent = named.find((name) => memberNamed(members, name) === undefined)
   const advice = [
     wrappedRecords(members)?.problem,
-    options.keyColumn === undefined ? 'name the field of the key with --key-column' : undefined,
+    options.keyColumn === undefined
+      ? `name the field of the key with --key-column${options.wholeRow === true ? ', or use --number-rows' : ''}`
+      : undefined,
   ].flatMap((text) => text ?? [])
   return usageError(
-    `${keyColumnsOf(options).map(quoted).join(' or ')} is missing${advice.length > 0 ? '; ' : ''}${advice.join(', or ')}`,
+    `${absent === undefined ? describeKeyColumns(options) : quoted(absent)} is missing${advice.length > 0 ? '; ' : ''}${advice.join(', or ')}`,
   )
 }
 
@@ -254,7 +279,7 @@ export function rowOf(
     checkAccepted(
       'expiry',
       options,
-      '"expiry" has passed; --ignore-column expiry stores the row for good',
+      '"expiry" has passed; --ignore-column expiry stores every row for good',
     )
   const ttlMs = optionalField(fields, 'ttl', ttlOf, options) ?? 0
   if (expiry > 0 && ttlMs > 0) throw usageError('specify "expiry" or "ttl", not both')
@@ -277,8 +302,8 @@ function optionalField<Parsed>(
   parse: (text: string) => Parsed,
   options: RowOptions,
 ): Parsed | undefined {
-  const { keyColumn = 'key', valueColumn = 'value' } = options
-  const advice = `--ignore-column ${field} ignores it`
+  const { valueColumn = 'value' } = options
+  const advice = `--ignore-column ${field} ignores it in every row`
   const read = <Result>(get: () => Result): Result => {
     try {
       return get()
@@ -287,14 +312,18 @@ function optionalField<Parsed>(
     }
   }
   const text = read(() => textOf(field).trim())
-  if (text === '') return undefined
-  if (normalized(keyColumn) !== 'key' || normalized(valueColumn) !== 'value')
-    checkAccepted(field, options, `the field "${field}" may not be meant for the key; ${advice}`)
+  if (text === '' || (field !== 'keyspace' && PERMANENT.test(text))) return undefined
+  const isForeign = normalized(`${keyColumnsOf(options).join()},${valueColumn}`) !== 'key,value'
+  if (isForeign && options.accept?.includes(field) !== true) {
+    throw new OptionNeeded(
+      `the field "${field}" may not be meant for the key; --accept ${field} ${READINGS[field]}, and ${advice}`,
+    )
+  }
   return read(() => parse(text))
 }
 
 /** A number gives the same key as in CSV. */
-function keyOfJson(text: string, { keyColumn = 'key' }: RowOptions): KeyInput {
+function keyOfJson(text: string, keyColumn: string): KeyInput {
   if (NUMBER.test(text)) return textOfNumber(text)
   checkValueSize(text, FIELD_BYTES_MAX)
   const key = valueOfJson(text)
@@ -349,7 +378,7 @@ function ttlOf(text: string): number {
   const ttlMs = durationOf(text, 1000) ?? 0
   if (ttlMs > 0) return ttlMs
   throw usageError(
-    `"ttl" is ${quoted(describeValue(text))}: expected a positive duration, such as 30m, or a number of seconds`,
+    `"ttl" is ${quoted(describeValue(text))}: expected a positive duration, such as 30m, a number of seconds, or -1 for none`,
   )
 }
 

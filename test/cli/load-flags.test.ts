@@ -9,14 +9,12 @@ function parse(line: string): void {
 }
 
 describe('the flags of kvctl load', () => {
-  it('name one column for the key and one for the value', () => {
-    for (const flag of ['--key-column', '--value-column']) {
-      parse(`${flag} a ${flag} a`)
-      assert.throws(() => parse(`${flag} a ${flag} b`), {
-        exitCode: 2,
-        message: /takes one column/,
-      })
-    }
+  it('name one column for the value', () => {
+    parse('--value-column a --value-column a')
+    assert.throws(() => parse('--value-column a --value-column b'), {
+      exitCode: 2,
+      message: /takes one column/,
+    })
   })
 
   it('accept only known readings', () => {

@@ -210,14 +210,23 @@ describe('kvctl with documents', () => {
     assert.match(stderr, /^line 1: element 2: "id" must be a string/m)
   })
 
-  it('loads whole rows, and says how many replaced an earlier one', async () => {
+  it('loads whole rows with a repeated key only with an option', async () => {
     const csv = 'id,name\ndoc:1,Ada\ndoc:2,Bob\ndoc:1,Cy\n'
-    const load = ['load', '--key-column', 'id', '--whole-row', '-o', 'json']
-    const { stdout, stderr } = await cluster.current.kvctl(load, csv)
+    const load = (flags: string) =>
+      cluster.current.kvctl(`load --whole-row -o json ${flags}`.split(' '), csv)
+    const stopped = await load('--key-column id')
+    assert.equal(stopped.code, 2)
+    assert.match(stopped.stderr + stopped.stdout, /line 4: the key .* in line 2/)
+    assert.equal(await kvctl('get doc:1'), '{"id":"doc:1","name":"Ada"}')
+    const { stdout, stderr } = await load('--key-column id --accept repeated-keys')
     const { stored, replaced } = JSON.parse(stdout) as Record<string, number>
     assert.deepEqual([stored, replaced], [3, 1])
     assert.equal(stderr, 'warning: 1 row replaced an earlier row with the same key\n')
     assert.equal(await kvctl('get doc:1'), '{"id":"doc:1","name":"Cy"}')
+    await load('--key-column name --key-column id')
+    assert.equal(await kvctl('get Ada#doc:1#'), '{"id":"doc:1","name":"Ada"}')
+    await load('--number-rows')
+    assert.equal(await kvctl('get 3'), '{"id":"doc:1","name":"Cy"}')
   })
 
   it('defines, queries, counts and drops a collection', async () => {

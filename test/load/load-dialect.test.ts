@@ -293,27 +293,36 @@ describe('kvctl load: titles and totals', () => {
     assert.match(errors, /^line 4: /)
   })
 
-  it('stops at a total or a footer, but not of a row that is named so', async () => {
+  it('stops at a row whose label and sums make it a total', async () => {
     const withRows = (rest: string) => load(`id,name,price\nada,Ada,1\nbob,Bob,2\n${rest}\n`)
-    for (const rest of [
-      'Total,,3',
-      'Yhteensä,,3\n,,',
-      'Grand Total,2,3',
-      'Subtotal,,3\ncy,Cy,4',
-      'Source: the club,,\nPage 1,,',
-    ]) {
-      await assert.rejects(withRows(rest), /line 4: this looks like a total/, rest)
-    }
-    for (const rest of [
-      'total,TotalEnergies,3',
-      'cy,,3\ndee,Dee,4',
-      'Cy,,3\ndee,Dee,4',
-      'cy,Cy,',
-      'cy,,3',
-      'cy,,',
-    ])
+    for (const rest of ['Total,,3', 'SUMME:,,3\n,,', 'Grand Total,2,3', 'Subtotal,,3\ncy,Cy,4'])
+      await assert.rejects(withRows(rest), /line 4: this row is a total/, rest)
+    for (const rest of ['total,TotalEnergies,3', 'Total,,4', 'Total,,', 'Cy,,3', 'Mean,,1.5'])
       assert.equal((await withRows(rest)).errors, '', rest)
-    for (const rows of ['a,1\nb,2\nc,', 'a,x\nb,y\nc,', 'Ada,1\nBob,2\nCy,'])
-      assert.equal((await warned(`key,value\n${rows}\n`)).warnings, '', rows)
+    for (const rows of [
+      'host,db1\nport,5432\nHTTP_PROXY,',
+      'used,1\nfree,2\ntotal,8',
+      'count,5\ntotal,5',
+      'a,0\nb,0\nsum,0',
+    ]) {
+      const { pairs, warnings } = await warned(`key,value\n${rows}\n`)
+      assert.deepEqual([pairs.map((it) => it.join()).join('\n'), warnings], [rows, ''])
+    }
+  })
+
+  it('sums numbers in every spelling, rounded ones, and those of a group', async () => {
+    for (const rows of [
+      'a;1.250,50;1\nb;-0,25;2\nTotal;1.250,25;1,5',
+      'a;$1,250;x\nb;$750;y\nTotal;$2,000;',
+      'a;33.3%;\nb;33.3%;\nc;33.3%;\nTotal;100.0%;',
+      'a;1;\nred Total;1;\nb;2;\nc;3;\nblue Total;5;',
+      'a;1;\nred Total;1;\nb;2;\nblue Total;2;\nGrand Total;3;',
+    ]) {
+      const line = rows.split('\n').length + 1
+      const loading = read(`key;a;b\n${rows}\n`, { wholeRow: true })
+      await assert.rejects(loading, new RegExp(`line ${line}: this row is a total`), rows)
+    }
+    const { rows } = await read('key,a,b,c\nx,1,5,5\ny,1,6,6\nTotal,2,7,7\n', { wholeRow: true })
+    assert.equal(rows.length, 3)
   })
 })

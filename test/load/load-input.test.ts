@@ -68,7 +68,7 @@ describe('kvctl load: input', () => {
     }
     for (const expiry of [
       3600,
-      -1,
+      -2,
       41024448000,
       '2100-01-01',
       '2100-01-01 12:00:00',
@@ -232,31 +232,43 @@ describe('kvctl load: input', () => {
     assert.match(moved.errors, /^line 2: expected 3 .*\nline 14: expected 3 /)
   })
 
-  it('reads omitted last cells as empty, with a warning', async () => {
+  it('reads omitted last cells as empty with --accept short-rows', async () => {
+    const accept = ['short-rows'] as const
     for (const delimiter of [',', ';', '\t']) {
       const [short, full] = await Promise.all(
         ['a,1,x\r\nb,2\r\nc\r\n', 'a,1,x\r\nb,2,\r\nc,,\r\n'].map((rows) =>
-          load(`id,price,note\r\n${rows}`.replaceAll(',', delimiter)),
+          load(`id,price,note\r\n${rows}`.replaceAll(',', delimiter), { accept }),
         ),
       )
       assert.deepEqual([short!.documents, short!.errors], [full!.documents, ''])
-      assert.match(short!.warnings(), /^line 3 is the first with fewer cells[^\n]*$/)
     }
-    assert.deepEqual((await read('key,ttl,value\na,5m\n')).pairs, [['a', '']])
+    assert.deepEqual((await read('key,ttl,value\na,5m\n', { accept })).pairs, [['a', '']])
   })
 
-  it('stops at a short row whose cells fit only later columns', async () => {
-    const files = [
-      'id,weight,note\na,1,x\nb,Ada\n',
-      'id;note;sent\nb;2026-01-13\na;x;2026-01-14\n',
-      'id\twidth\tdepth\tnote\na\t1\t2\tx\nb\ty\n',
-    ]
-    for (const text of files) {
-      await assert.rejects(load(text), /the row is short.*--accept short-rows/)
-      const accepted = await load(text, { accept: ['short-rows'] })
-      assert.deepEqual([Object.keys(accepted.documents).length, accepted.errors], [2, ''])
+  it('stores no row that has lost a cell, whichever it is', async () => {
+    const cells = ['b', 'Bob', 'Rome', 'Italy']
+    for (const options of [{ wholeRow: true }, { valueColumn: 'city' }]) {
+      for (const lost of cells.keys()) {
+        const text = `key,name,city,country\na,Ada,Oslo,Norway\n${cells.toSpliced(lost, 1).join()}\n`
+        await assert.rejects(read(text, options), /line 3: expected 4 .*--accept short-rows/)
+      }
     }
-    assert.equal((await load('id,weight,note\na,1,x\nc,light,y\nb,Ada\n')).errors, '')
+  })
+
+  it('reads the -1 of Redis as no expiry, and keeps the TTL of the other rows', async () => {
+    for (const text of [
+      '{"key":"a","value":"x","ttl":-1}\n{"key":"b","value":"x","ttl":1800,"expiry":"-1"}\n',
+      'key;value;TTL\na;x;-1.0\nb;x;1800.0\n',
+    ]) {
+      const { rows } = await read(text)
+      assert.deepEqual(
+        rows.flatMap(({ ttlMs, expiry }) => [ttlMs, expiry]),
+        [0, 0, 1_800_000, 0],
+      )
+    }
+    assert.match((await read('key,value,ttl\na,x,-2\n')).errors, /-1 for none.*in every row/)
+    const foreign = read('name,value,ttl\na,x,-1\nb,x,5\n', { keyColumn: 'name' })
+    await assert.rejects(foreign, /line 3: [^-]*--accept ttl/)
   })
 
   it('does not suspect a complete last row that lacks its line break', async () => {
@@ -267,7 +279,7 @@ describe('kvctl load: input', () => {
   it('reports a short row that is cut off, lacks its key, or is a line of text', async () => {
     for (const quotes of [undefined, 'literal'] as const) {
       for (const last of ['c', 'c,3']) {
-        const { documents, errors } = await load(`id,price,note\nb,2\n${last}`, { quotes })
+        const { documents, errors } = await load(`id,price,note\nb,2,\n${last}`, { quotes })
         assert.deepEqual(Object.keys(documents), ['é:b'])
         assert.match(errors, /^line 3: .*cut off/)
       }

@@ -57,7 +57,6 @@ describe('kvctl load: a pipe', () => {
       [['id,at\na,3/4/2026\n', 'b,13/4/2026\n'], collection, /--date-order/],
       [['id;price\na;7\nb;1.250\n', 'c;19,99\n'], collection, /--decimal/],
       [['key;value\na;1.250\n', 'b;0.5\n'], { json: true }, /--decimal/],
-      [['key,value\na,1\nsum,5\n', 'b,2\n'], {}, /--accept totals/],
       [['key,value,ttl\na,1,,\n', 'b,2,,\n'], {}, /--ignore-column 4/],
     ] as const) {
       assert.equal((await read(parts.join(''), options)).errors, '')

@@ -33,6 +33,22 @@ export const CLIENTS: MutantGroup = {
       caughtBy: { tests: ['test/load/ambiguous-input.test.ts'] },
     },
     {
+      name: 'load-replaces-whole-row',
+      rule: 'a repeated key stops a load of whole rows',
+      where: 'src/load/loader.ts',
+      find: 'if (first === undefined) return',
+      put: 'if (first !== 0) return',
+      caughtBy: { tests: ['test/load/load-keys.test.ts'] },
+    },
+    {
+      name: 'resumed-load-forgets-keys',
+      rule: 'a resumed load knows the keys of the rows that it skips',
+      where: 'src/load/loader.ts',
+      find: 'this.rememberKey(record)',
+      put: 'void record',
+      caughtBy: { tests: ['test/load/load-keys.test.ts'] },
+    },
+    {
       name: 'one-row-decides-dialect',
       rule: 'no single row of a CSV file decides how the others are read',
       where: 'src/load/dialect.ts',

@@ -21,6 +21,7 @@ import { dryRunTarget } from './dry-run.ts'
 import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from '../../../load/input.ts'
 import { LoadCheckpoint } from '../../../load/load-checkpoint.ts'
 import { Loader, loadFailure } from '../../../load/loader.ts'
+import { isAmong } from '../../../load/row.ts'
 import { DATE_ORDERS, DECIMAL_MARKS } from '../../../load/spellings.ts'
 import { TargetCollection } from '../../../load/target-collection.ts'
 import { objectTextCheck, storedCollection } from '../keys/stored-collections.ts'
@@ -56,13 +57,14 @@ export function addLoadCommand(program: KvctlCommand): void {
     .option('--collection <name>', 'store each row as a document of this collection')
     .option(
       '--key-column <name>',
-      'column or JSON field that contains the key (default: key)',
-      oneColumn('--key-column'),
+      'column or JSON field that contains the key (default: key; repeatable)',
+      keyColumns,
     )
+    .option('--number-rows', "use the row's number, from 1, as the key of a whole row")
     .option(
       '--value-column <name>',
       'column or JSON field that contains the value; other fields are then ignored',
-      oneColumn('--value-column'),
+      valueColumn,
     )
     .option('--whole-row', 'store each row with all its fields as a JSON document')
     .option(
@@ -124,11 +126,12 @@ The input is JSON Lines, a JSON array, CSV or TSV, in UTF-8. A row has these fie
   key        text, or in JSON also a number or {"bytes":"<base64>"}
   value      in JSON a string, an integer, {"bytes":"<base64>"} or a list of those;
              any other JSON, and {"json":…}, is a document
-  ttl        optional: a duration such as 30m, or a number of seconds
+  ttl        optional: a duration such as 30m, a number of seconds, or -1 for none
   expiry     optional: 2030-01-31T12:00:00Z, or Unix seconds, milliseconds or microseconds;
              an expired row is counted but not stored
   keyspace   optional
-A later row for a key replaces an earlier one.
+A later value for a key replaces an earlier one, but a whole row with a repeated key stops the load.
+Several --key-column form the key that orderedKey makes of their texts, such as NO#2024#.
 The input may also be one JSON object that maps keys to values, or the output of
 "consul kv export" or "etcdctl get -w json".
 Titles above the CSV header and empty lines are skipped. A row has at most 32 MiB.
@@ -146,6 +149,7 @@ ${Object.entries(READINGS)
 
 Examples:
   kvctl load offers.csv --collection offers
+  kvctl load sales.csv --collection sales --key-column country --key-column year
   kvctl load users.jsonl
   kvctl load prices.csv --key-column sku --value-column cents --int --dry-run
   kvctl load products.json --key-column id --whole-row
@@ -157,14 +161,18 @@ Examples:
     })
 }
 
-/** A user may expect several columns to form a compound key. */
-function oneColumn(flag: string): (name: string, earlier: string | undefined) => string {
-  return (name, earlier = name) => {
-    if (name === earlier) return name
-    throw usageError(
-      `${flag} takes one column; to use ${quoted(earlier)} and ${quoted(name)}, join them in a new column first`,
-    )
-  }
+/** One column stays a string, as it is in the checkpoints of loads. */
+function keyColumns(name: string, earlier: string | readonly string[] = []): string | string[] {
+  const names = [earlier].flat()
+  if (!isAmong(name, names)) names.push(name)
+  return names.length === 1 ? names[0]! : names
+}
+
+function valueColumn(name: string, earlier = name): string {
+  if (name === earlier) return name
+  throw usageError(
+    `--value-column takes one column, not ${quoted(earlier)} and ${quoted(name)}; --whole-row stores all columns`,
+  )
 }
 
 function accepted(name: string, earlier: readonly Reading[] = []): Reading[] {
@@ -210,6 +218,10 @@ async function load(
   const loader = new Loader(kv ?? dryRunTarget(output), skip, {
     inFlight,
     errorsMax,
+    hasUniqueKeys:
+      options.wholeRow === true &&
+      flags.numberRows !== true &&
+      flags.accept?.includes('repeated-keys') !== true,
     now: () => kv?.dispatcher.clusterClock.now() ?? systemClock.wallMicros(),
     valueBytesMax: async () => (kv && (await valueLimitOf(session))) ?? REQUEST_BYTES_MAX,
     check:
