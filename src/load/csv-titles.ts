@@ -22,7 +22,7 @@ const ROWS_MIN = 3
 /**
  * The index of the first line above `at` that could be the header in its place, or undefined.
  * @param keyColumn where the line at `at` names the key column, or -1
- * @param namesSeveral whether it also names another column of the key or the value, which a row hardly does
+ * @param namesSeveral whether it names a second column of the key or value, which a row hardly does
  */
 export function rivalHeader(
   table: readonly Line[],

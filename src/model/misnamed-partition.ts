@@ -1,6 +1,6 @@
 /**
- * The other spellings of a `partition`: `orderedKey` encodes its tags, and the rule `first` includes
- * the prefix. They are never read, since each could be the name of another owner.
+ * The other spellings of a `partition`: `orderedKey` encodes its tags, and the rule `first`
+ * includes the prefix. They are never read, since each could be the name of another owner.
  */
 import { keyText, type Key } from '../base/ids.ts'
 import { orderedInteger, orderedText } from './ordered-parts.ts'

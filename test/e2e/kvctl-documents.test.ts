@@ -215,7 +215,7 @@ describe('kvctl with documents', () => {
     const load = (flags: string) =>
       cluster.current.kvctl(`load --whole-row -o json ${flags}`.split(' '), csv)
     const stopped = await load('--key-column id')
-    assert.equal(stopped.code, 2)
+    assert.equal(stopped.exit.code, 2)
     assert.match(stopped.stderr + stopped.stdout, /line 4: the key .* in line 2/)
     assert.equal(await kvctl('get doc:1'), '{"id":"doc:1","name":"Ada"}')
     const { stdout, stderr } = await load('--key-column id --accept repeated-keys')

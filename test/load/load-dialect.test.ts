@@ -306,7 +306,7 @@ describe('kvctl load: titles and totals', () => {
       'a,0\nb,0\nsum,0',
     ]) {
       const { pairs, warnings } = await warned(`key,value\n${rows}\n`)
-      assert.deepEqual([pairs.map((it) => it.join()).join('\n'), warnings], [rows, ''])
+      assert.deepEqual([pairs, warnings], [rows.split('\n').map((it) => it.split(',')), ''])
     }
   })
 

@@ -25,7 +25,12 @@ describe('kvctl load: repeated keys', () => {
       onBadLine: () => undefined,
     })
     const { records } = await openInput(Readable.from([Buffer.from(text)]), options)
-    const error = await loader.run(records).catch((cause) => cause)
+    let error
+    try {
+      await loader.run(records)
+    } catch (cause) {
+      error = cause as Error & { exitCode: number }
+    }
     return { stored, error, repeats: loader.seen.repeats }
   }
 
@@ -48,8 +53,8 @@ describe('kvctl load: repeated keys', () => {
         stops++
         const [line, first] = [repeat, ids.indexOf(ids[repeat]!)].map((at) => at + header + 1)
         const message = `^line ${line}: the key "${ids[repeat]}" .* line ${first}\n.*--accept repeated-keys`
-        assert.match(error.message, new RegExp(message))
-        assert.equal(error.exitCode, 2)
+        assert.match(error!.message, new RegExp(message))
+        assert.equal(error!.exitCode, 2)
       }
       const allowed = await store(text, options, 0, false)
       assert.deepEqual(
@@ -71,7 +76,7 @@ describe('kvctl load: repeated keys', () => {
 
   it('are still counted among the keys that are remembered', () => {
     const seen = new SeenKeys(2)
-    const firsts = [...'abcabc'].map((key, at) => seen.add(undefined, keyOfText(key), at + 1))
+    const firsts = 'abcabc'.split('').map((key, at) => seen.add(undefined, keyOfText(key), at + 1))
     assert.deepEqual(firsts.slice(2), [undefined, 1, 2, undefined])
     assert.deepEqual([seen.repeats, seen.isComplete], [2, false])
     assert.equal(seen.add('other', keyOfText('a'), 7), undefined)
@@ -82,7 +87,7 @@ describe('kvctl load: a key of several columns', () => {
   const keyColumn = ['year', 'Country']
 
   it('has its parts in the order of the options, whatever they contain', async () => {
-    const part = fc.string({ unit: fc.constantFrom(...'a1:#{}$ ,"é'), maxLength: 4 })
+    const part = fc.string({ unit: fc.constantFrom(...'a1:#{}$ ,"é'.split('')), maxLength: 4 })
     const law = fc.property(part, part, fc.boolean(), async (country, year, isWhole) => {
       fc.pre(`${country}${year}`.trim() !== '')
       const options = { keyColumn, ...(isWhole && { wholeRow: true }) }

@@ -134,6 +134,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/docs/examples.test.ts',
   'test/fuzz/fuzz.test.ts',
   'test/load/load-input.test.ts',
+  'test/load/load-keys.test.ts',
   'test/load/one-cell.test.ts',
   'test/net/peer/grpc-transport.test.ts',
   'test/net/peer/node-certificates.test.ts',

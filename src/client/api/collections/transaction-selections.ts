@@ -45,7 +45,6 @@ import {
   routeOf,
   type CountOptions,
   type CountPrefixOptions,
-  type IndexName,
   type QueryOptions,
   type QueryPage,
   type QueryRequest,

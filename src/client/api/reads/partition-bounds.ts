@@ -1,6 +1,6 @@
 /** Refuses a `partitionOf` that leaves out the keys which the bounds of a range ask for. */
 import { RingKvError } from '../../../base/errors.ts'
-import { endOfPrefix, keyBytes, keyOfBytes, keyText, type Key } from '../../../base/ids.ts'
+import { endOfPrefix, keyOfBytes, keyText, type Key } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
 import { determinesPartition, partitionOf, type PartitionRule } from '../../../model/token.ts'
 import { decodePartitionRule } from '../../dispatch/routes.ts'
