@@ -278,7 +278,7 @@ const shape = {
     [0, 365 * 24 * HOUR],
   ),
   diskReserve: size(
-    'The minimum free space on the data disk. Below it, the node transfers leadership where possible and rejects writes.',
+    'The minimum free space on the data disk. Below it, the node transfers leadership where possible and rejects writes. The default, or a larger value, grows to what a compaction needs: at most 1.75 GiB.',
     256 * MIB,
     [0, 1024 * GIB],
   ),

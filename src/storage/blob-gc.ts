@@ -4,19 +4,14 @@
  * A blob file is deleted once none of its values is live. RocksDB's built-in blob GC achieves this
  * by rewriting the values of the oldest files in every compaction, whether or not any of them is
  * dead. That write amplification slows writes down as a node's data grows, so the built-in GC is
- * disabled. Values are relocated only while a third of the database is garbage, or while small
- * files accumulate.
+ * disabled. Values are relocated only while a third of the database is garbage, while small files
+ * accumulate, or while the disk is short of space.
  *
- * A *pass* compacts all SSTables and relocates the live values of the oldest blob files. It moves
- * about as many bytes as the SSTables contain, or fewer if disk space is short. It proceeds in
- * key-range slices, because a compaction cannot be canceled when the engine closes.
+ * A *pass* relocates the live values of the oldest blob files, as many as the free space holds. It
+ * rewrites only the SSTables that refer to these files, and one at a time, because a compaction
+ * needs space for its output and cannot be canceled when the engine closes.
  */
-
-export interface BlobFile {
-  /** The file number; newer files have higher numbers. */
-  readonly number: number
-  readonly bytes: number
-}
+import type { BlobFile, Layout, Table } from './rocks-layout.ts'
 
 export interface Sizes {
   /** Bytes on disk of the SSTables, of the blob files, and of the dead values in the blob files. */
@@ -26,26 +21,31 @@ export interface Sizes {
   readonly blobFiles: number
 }
 
+export interface DiskRoom {
+  /** Free bytes, less those that the SSTables of a compaction may need. May be negative. */
+  readonly spareBytes: number
+  /** Whether the free space is near the reserve, or below it. */
+  readonly isShort: boolean
+}
+
 /** The database operations that blob GC needs. */
 export interface BlobDatabase {
   sizes(): Promise<Sizes>
-  /** The blob files, oldest first. */
-  files(): Promise<readonly BlobFile[]>
-  /** Free bytes on the database's disk. */
-  freeBytes(): Promise<number>
-  /** Bytes of the SSTables in [gte, lt). */
-  tableBytes(gte: Buffer, lt: Buffer): Promise<number>
+  layout(): Promise<Layout>
+  room(): Promise<DiskRoom>
   /**
-   * Compacts [gte, lt), and relocates its values out of the oldest `share` (0 to 1) of the blob
-   * files.
-   * @param rewritesLastLevel also rewrites the last-level SSTables that no newer one overlaps. The
-   *   others are then rewritten twice, and their values are relocated twice.
+   * Rewrites the table, and relocates its values out of the oldest `share` (0 to 1) of the blob
+   * files. Resolves to false, and does nothing, if the disk has too little free space.
+   * @param liveBytes the most that it relocates
    */
-  moveValues(gte: Buffer, lt: Buffer, share: number, rewritesLastLevel: boolean): Promise<void>
+  moveValues(table: Table, share: number, liveBytes: number): Promise<boolean>
 }
 
 const MIB = 2 ** 20
+/** The share of the database that may be garbage. */
 const DEAD_SHARE_MAX = 1 / 3
+/** The share of the blob files that may be garbage while the disk is short of space. */
+const DEAD_SHARE_IF_SHORT = 1 / 10
 /** Minimum bytes of garbage that justify a pass. */
 const DEAD_BYTES_MIN = 4 * MIB
 /**
@@ -54,19 +54,13 @@ const DEAD_BYTES_MIN = 4 * MIB
  */
 const FILES_SPARE = 1000
 const BYTES_PER_FILE = 4 * MIB
+/** Bytes of values per pass, unless the SSTables that it rewrites are larger: a few seconds. */
+const PASS_BYTES = 256 * MIB
 /**
- * SSTable bytes per slice, and blob bytes per pass when the SSTables are smaller: a few seconds of
- * work.
- */
-const STEP_BYTES = 256 * MIB
-/**
- * Maximum fraction of the free disk space that a pass may use. A compaction that runs out of space
+ * Maximum fraction of the spare disk space that a pass may use. A compaction that runs out of space
  * stalls writes.
  */
-const FREE_SPACE_SHARE = 1 / 3
-/** Length in bytes of the key prefixes that serve as slice boundaries. */
-const BOUNDARY_BYTES = 16
-const KEYS_END = 1n << BigInt(8 * BOUNDARY_BYTES)
+const SPARE_SPACE_SHARE = 1 / 3
 
 /**
  * Runs passes while they are worthwhile and disk space allows, until every blob file has been
@@ -74,73 +68,55 @@ const KEYS_END = 1n << BigInt(8 * BOUNDARY_BYTES)
  */
 export async function freeBlobSpace(database: BlobDatabase): Promise<void> {
   let newest: number | undefined
+  let wasShort = false
   for (let done = -1; done < (newest ?? Infinity);) {
     const sizes = await database.sizes()
-    if (!isWasteful(sizes)) return
-    const files = await database.files()
-    newest ??= files.at(-1)?.number
-    const usableBytes =
-      (await database.freeBytes()) * FREE_SPACE_SHARE - Math.min(STEP_BYTES, sizes.tables)
-    const last = lastToMove(files, Math.min(usableBytes, Math.max(STEP_BYTES, sizes.tables)))
+    if (!isWasteful(sizes, true)) return
+    const { spareBytes, isShort } = await database.room()
+    wasShort ||= isShort
+    if (!isWasteful(sizes, wasShort)) return
+    const { tables, blobFiles } = await database.layout()
+    newest ??= blobFiles.at(-1)?.number
+    const referring = tables.filter(({ oldestBlob }) => oldestBlob < Infinity)
+    const tableBytes = referring.reduce((sum, { bytes }) => sum + bytes, 0)
+    const bytes = Math.min(spareBytes * SPARE_SPACE_SHARE, Math.max(PASS_BYTES, tableBytes))
+    const last = lastToMove(blobFiles, bytes)
     if (last === undefined || last <= done) return
-    // Under writes, newer SSTables overlap all of a small last level, which leaves the second pass
-    // no work. A large one has parts that nothing overlaps.
-    if (sizes.tables < STEP_BYTES) await pass(database, last, false)
-    // An iterator may keep freed files on the disk, so their presence alone is no reason.
-    if (isWasteful(await database.sizes())) await pass(database, last, true)
+    await pass(database, last, referring.length)
     done = last
   }
 }
 
-function isWasteful({ tables, blobs, dead, blobFiles }: Sizes): boolean {
+function isWasteful({ tables, blobs, dead, blobFiles }: Sizes, isShort: boolean): boolean {
   const all = tables + blobs
   if (blobFiles > FILES_SPARE + all / BYTES_PER_FILE) return true
-  return dead >= Math.max(DEAD_BYTES_MIN, all * DEAD_SHARE_MAX)
+  const tolerated = isShort ? blobs * DEAD_SHARE_IF_SHORT : all * DEAD_SHARE_MAX
+  return dead >= Math.max(DEAD_BYTES_MIN, tolerated)
 }
 
-/** The number of the newest file in a pass that may move `bytes`; undefined if no file fits. */
+/** The number of the newest file in a pass that should move `bytes`. It has at least one file. */
 function lastToMove(files: readonly BlobFile[], bytes: number): number | undefined {
   let sum = 0
-  const fitting = files.findIndex((file) => (sum += file.bytes) > bytes)
+  const fitting = files.findIndex((file) => (sum += file.liveBytes) > bytes)
   // A compaction proceeds level by level. Once one level has freed the selected files, the next
   // level selects as many again, so select only half.
-  const count = fitting < 0 ? files.length : Math.ceil(fitting / 2)
+  const count = fitting < 0 ? files.length : Math.max(1, Math.ceil(fitting / 2))
   return files[count - 1]?.number
 }
 
-async function pass(
-  database: BlobDatabase,
-  last: number,
-  rewritesLastLevel: boolean,
-): Promise<void> {
-  for (let start = 0n; start < KEYS_END;) {
-    const end = await sliceEnd(database, start)
-    const files = await database.files()
-    const left = files.filter(({ number }) => number <= last).length
-    if (left === 0) return
+/** Ends when no table refers to the blob files up to `last`, or no further table can be rewritten. */
+async function pass(database: BlobDatabase, last: number, tableCount: number): Promise<void> {
+  const tried = new Set<number>()
+  // Background compactions may divide a table meanwhile.
+  while (tried.size < 2 * tableCount) {
+    const { tables, blobFiles } = await database.layout()
+    const table = tables.find(({ number, oldestBlob }) => oldestBlob <= last && !tried.has(number))
+    if (table === undefined) return
+    tried.add(table.number)
+    const left = blobFiles.filter(({ number }) => number <= last)
     // RocksDB rounds down.
-    const share = Math.min(1, (left + 0.5) / files.length)
-    await database.moveValues(keyAt(start), keyAt(end), share, rewritesLastLevel)
-    start = end
+    const share = Math.min(1, (left.length + 0.5) / blobFiles.length)
+    const liveBytes = left.reduce((sum, file) => sum + file.liveBytes, 0)
+    if (!(await database.moveValues(table, share, liveBytes))) return
   }
-}
-
-/**
- * Finds the key at which the SSTables after `start` reach `STEP_BYTES`, or the end of the key
- * space.
- */
-async function sliceEnd(database: BlobDatabase, start: bigint): Promise<bigint> {
-  let [low, high] = [start, KEYS_END]
-  while (high - low > 1n) {
-    const middle = (low + high) / 2n
-    if ((await database.tableBytes(keyAt(start), keyAt(middle))) < STEP_BYTES) low = middle
-    else high = middle
-  }
-  return high
-}
-
-/** Both ends of the key space are represented by an empty key. */
-function keyAt(position: bigint): Buffer {
-  if (position === 0n || position === KEYS_END) return Buffer.alloc(0)
-  return Buffer.from(position.toString(16).padStart(2 * BOUNDARY_BYTES, '0'), 'hex')
 }

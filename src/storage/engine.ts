@@ -117,6 +117,8 @@ export interface Engine extends EngineReader {
    * @param liveShare the estimated fraction of the range's bytes that is not deleted; 1 by default
    */
   compact(gte: Buffer, lt: Buffer, liveShare?: number): Promise<boolean>
+  /** The setting `diskReserve`, or more if the next compaction may need more free space. */
+  reserveBytes?(): Promise<number>
   /** Starts no further compaction for `compact` or on its own, so that `close` need not wait. */
   stopCompactions?(): void
   /** Returns the named engine statistic as text, or undefined if there is none. */

@@ -10,9 +10,8 @@
  * `close` waits for calls in flight, but fails calls that arrive during it with a generic error, so
  * this class counts its own calls and closes once they are done.
  *
- * The engine's memory is two memtables, a buffer for one batch, a 32 MiB block cache
- * (RocksDB's default, which the binding cannot change), and the index and Bloom filter of each open
- * SSTable.
+ * The engine's memory is two memtables, a buffer for one batch, the block cache, and the index and
+ * Bloom filter of each open SSTable.
  */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import RocksDB, { type CompactOptions } from 'rocksdb-native'
@@ -29,16 +28,13 @@ import {
   type ScanRange,
 } from './engine.ts'
 import { isDiskFull } from './file-system.ts'
+import { nodeFileSystem } from './node-files.ts'
 import { CallGate, messageOf } from './rocks-call-gate.ts'
-import {
-  blobsOf,
-  compactRange,
-  REWRITE_LAST_LEVEL,
-  type CompactionRange,
-} from './rocks-compaction.ts'
+import { blobsOf, compactRange, reclaiming, type CompactionRange } from './rocks-compaction.ts'
 import { InfoLog } from './rocks-info-log.ts'
 import { collectRows } from './rocks-iterator.ts'
 import { ReadBatcher } from './rocks-read-batcher.ts'
+import { reserveBytes, spaceOfTablesFrom } from './rocks-reserve.ts'
 import { lowerCompactionPriority } from './rocks-threads.ts'
 import { repairWriteAheadFiles, syncWriteAheadFiles } from './rocks-wal.ts'
 import { awaitRoom, NATIVE_MEMTABLES_MAX, probeWrite } from './rocks-write-stall.ts'
@@ -47,6 +43,12 @@ import type { WriteBatch } from './write-batch.ts'
 const MIB = 1024 * 1024
 const BLOB_FILE_BYTES = 64 * MIB
 const WRITE_BUFFER_BYTES = 16 * MIB
+/** Part of what config/memory.ts allows for an empty node. */
+const BLOCK_CACHE_BYTES = 32 * MIB
+/** The previous release must be able to read the SSTables, whatever the binding's default is. */
+const TABLE_FORMAT_VERSION = 6
+/** Above this multiple of the reserve, the free space is too large for its exact size to matter. */
+const AMPLE_SPACE_FACTOR = 2
 const BACKGROUND_JOBS_MAX = 2
 const OPEN_FILES_MAX = 512
 /**
@@ -66,6 +68,8 @@ interface RocksEngineOptions {
   readonly writeBufferBytes?: number
   /** Maximum number of SSTable and blob files that RocksDB keeps open, 512 if undefined. */
   readonly openFilesMax?: number
+  /** The setting `diskReserve`, 0 if undefined. */
+  readonly diskReserveBytes?: number
 }
 
 /**
@@ -79,7 +83,7 @@ export async function openRocksEngine(options: RocksEngineOptions): Promise<Engi
     const database = await openDatabase(options)
     const infoLog = new InfoLog(path)
     await infoLog.trim()
-    return new RocksEngine(database, path, infoLog)
+    return new RocksEngine(database, options, infoLog)
   } catch (error) {
     throw openError(path, error)
   }
@@ -110,8 +114,10 @@ async function openDatabase(options: RocksEngineOptions): Promise<RocksDB> {
     enableBlobGarbageCollection: false,
     writeBufferSize: options.writeBufferBytes ?? WRITE_BUFFER_BYTES,
     maxWriteBufferNumber: NATIVE_MEMTABLES_MAX,
-    // The block cache has 64 shards of 512 KiB, and the filter of a table of small rows is larger
-    // than that: every get would read it from the file again. The binding cannot partition filters.
+    tableFormatVersion: TABLE_FORMAT_VERSION,
+    blockCache: new RocksDB.LRUCache(BLOCK_CACHE_BYTES),
+    // The binding cannot partition filters, so a get would read a whole filter from its file once
+    // that has left the cache. They have their own share of the memory instead.
     tableCacheIndexAndFilterBlocks: false,
   })
   await database.ready()
@@ -165,6 +171,7 @@ class RocksReader {
 
 class RocksEngine extends RocksReader implements Engine {
   private readonly path: string
+  private readonly configuredReserve: number
   private readonly infoLog: InfoLog
   private readonly deletedRuns: DeletedRuns
   /** Holds the large values of one batch at a time. Undefined while a write has it. */
@@ -173,9 +180,14 @@ class RocksEngine extends RocksReader implements Engine {
   private lastSync: Promise<unknown> = Promise.resolve()
   private closed: Promise<void> | undefined
 
-  constructor(database: RocksDB, path: string, infoLog: InfoLog) {
+  constructor(
+    database: RocksDB,
+    { path, diskReserveBytes = 0 }: RocksEngineOptions,
+    infoLog: InfoLog,
+  ) {
     super(database, new CallGate())
     this.path = path
+    this.configuredReserve = diskReserveBytes
     this.infoLog = infoLog
     this.deletedRuns = new DeletedRuns({
       clock: systemClock,
@@ -183,7 +195,7 @@ class RocksEngine extends RocksReader implements Engine {
       iterate: (range) => this.iterate(range),
       approximateSize: (gte, lt) => this.approximateSize(gte, lt),
       compact: (gte, lt, rewritesLastLevel) =>
-        this.compactWith({ gte, lt, liveShare: 1 }, rewritesLastLevel ? REWRITE_LAST_LEVEL : {}),
+        this.compactWith({ gte, lt, liveShare: 1 }, rewritesLastLevel ? reclaiming(0) : {}),
     })
   }
 
@@ -258,6 +270,19 @@ class RocksEngine extends RocksReader implements Engine {
     return this.compactWith({ gte, lt, liveShare }, {})
   }
 
+  async reserveBytes(): Promise<number> {
+    const { path, configuredReserve } = this
+    const tables = Number(await this.property('rocksdb.live-sst-files-size'))
+    const reserve = reserveBytes(configuredReserve, tables)
+    if (reserve === configuredReserve) return reserve
+    // The first file number of the oldest running job; 2^64 - 1 if there is none.
+    const first = Number(await this.property('rocksdb.min-obsolete-sst-number-to-keep'))
+    const isIdle = first > Number.MAX_SAFE_INTEGER
+    if (isIdle || (await nodeFileSystem.freeBytes(path)) > AMPLE_SPACE_FACTOR * reserve)
+      return reserve
+    return reserveBytes(configuredReserve, tables, await spaceOfTablesFrom(path, first))
+  }
+
   stopCompactions(): void {
     this.gate.stopCompactions()
   }
@@ -279,7 +304,7 @@ class RocksEngine extends RocksReader implements Engine {
 
   /** Never rejects: the gate saves a RocksDB failure for the next call. `close` stops the work. */
   private freeSpace(): Promise<void> {
-    this.freeing ??= freeBlobSpace(blobsOf(this.database, this.gate))
+    this.freeing ??= freeBlobSpace(blobsOf(this.database, this.gate, this.configuredReserve))
       .catch(() => undefined)
       .finally(() => (this.freeing = undefined))
     return this.freeing

@@ -2,7 +2,7 @@
  * Syncs RocksDB's write-ahead log files, and truncates them at their first gap before RocksDB
  * replays them.
  *
- * The binding can neither sync these files nor disable them. RocksDB's recovery stops at a corrupt
+ * The binding cannot disable these files. RocksDB's recovery stops at a corrupt
  * record, but it skips zeroed blocks, and continues with the next file when one is short or
  * missing. The database could then contain a shard's applied index without the rows of earlier
  * entries.
@@ -64,6 +64,9 @@ export async function repairWriteAheadFiles(
 /**
  * Makes every batch durable that RocksDB has written. It passes each to the operating system before
  * the write resolves, and deletes a file only once a table has its rows.
+ *
+ * The binding's `flushWAL` would not do. If its sync fails, RocksDB rejects all later writes and
+ * flushes. It also reports an I/O error after a write has met a full disk.
  */
 export async function syncWriteAheadFiles(directory: string): Promise<void> {
   const names = await writeAheadNames(directory, 0)

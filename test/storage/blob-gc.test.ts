@@ -14,38 +14,47 @@ const sum = (files: readonly File[], of: keyof File): number =>
   files.reduce((all, file) => all + file[of], 0)
 
 /**
- * Returns the compactions run on a database whose SSTables are spread evenly over the key space.
- * Sizes are in MiB.
+ * Returns the compactions that are run. Sizes are in MiB. Each of the `referring` SSTables has
+ * values in every blob file, and one more has none.
  */
 async function movesIn(
   given: readonly File[],
-  { tables = 1, free = 1e6, isStuck = false, isOverlapped = true } = {},
+  { tables = 1, referring = 1, spare = 1e6, isShort = false, isStuck = false, fits = true } = {},
 ): Promise<string[]> {
   let numbers = 0
-  const numbered = (file: File) => ({ ...file, number: ++numbers, bytes: file.mib * MIB })
+  const numbered = (file: File) => ({ ...file, number: ++numbers })
   let files = given.map(numbered)
+  const ssts = Array.from({ length: referring + 1 }, (_, index) => ({
+    number: ++numbers,
+    bytes: index === 0 ? tables * MIB : 0,
+    firstKey: Buffer.of(index),
+    oldestBlob: index === 0 ? Infinity : 1,
+  }))
   const moves: string[] = []
-  const placeOf = (key: Buffer, ofEmpty: number): number => (key[0] ?? ofEmpty) / 256
   const database: BlobDatabase = {
-    sizes: () =>
-      Promise.resolve({
-        tables: tables * MIB,
-        blobs: sum(files, 'mib') * MIB,
-        dead: sum(files, 'dead') * MIB,
-        blobFiles: files.length,
-      }),
-    files: () => Promise.resolve(files),
-    freeBytes: () => Promise.resolve(free * MIB),
-    tableBytes: (gte, lt) => Promise.resolve((placeOf(lt, 256) - placeOf(gte, 0)) * tables * MIB),
-    moveValues: (gte, lt, share, rewritesLastLevel) => {
-      if (!isOverlapped && !rewritesLastLevel) return Promise.resolve()
+    sizes: async () => ({
+      tables: tables * MIB,
+      blobs: sum(files, 'mib') * MIB,
+      dead: sum(files, 'dead') * MIB,
+      blobFiles: files.length,
+    }),
+    layout: async () => ({
+      tables: ssts.map((table) => ({ ...table })),
+      blobFiles: files.map(({ number, mib, dead }) => ({ number, liveBytes: (mib - dead) * MIB })),
+    }),
+    room: async () => ({ spareBytes: spare * MIB, isShort }),
+    moveValues: async ({ firstKey: [index] }, share) => {
       const oldest = files.slice(0, Math.floor(share * files.length))
-      moves.push(
-        `${placeOf(gte, 0)} to ${placeOf(lt, 256)}: ${oldest.length} files${rewritesLastLevel ? ', forced' : ''}`,
-      )
+      moves.push(`table ${index}: ${oldest.length} files`)
+      const table = ssts[index!]!
+      if (!fits) return false
+      table.number = ++numbers
+      if (isStuck) return true
+      table.oldestBlob = files[oldest.length]?.number ?? numbers + 1
+      if (ssts.some(({ oldestBlob }) => oldestBlob <= oldest.at(-1)!.number)) return true
       const moved = numbered({ mib: sum(oldest, 'mib') - sum(oldest, 'dead'), dead: 0 })
-      if (lt.length === 0 && !isStuck) files = [...files.slice(oldest.length), moved]
-      return Promise.resolve()
+      files = [...files.slice(oldest.length), moved]
+      return true
     },
   }
   await freeBlobSpace(database)
@@ -53,52 +62,47 @@ async function movesIn(
 }
 
 describe('blob garbage collection', () => {
-  const HALF_DEAD = some(32, 16, 8)
+  const HALF_DEAD = some(64, 16, 8)
 
   it('does not run while the garbage is small, in absolute or relative terms', async () => {
     assert.deepEqual(await movesIn(some(1, 3, 3)), [])
     assert.deepEqual(await movesIn(some(32, 16, 5)), [])
     assert.deepEqual(await movesIn(HALF_DEAD, { tables: 5000 }), [])
+    assert.deepEqual(await movesIn(some(32, 16, 1), { isShort: true }), [])
   })
 
   it('frees a few files at a time until little garbage remains', async () => {
-    assert.deepEqual(await movesIn(HALF_DEAD), ['0 to 1: 8 files', '0 to 1: 8 files'])
+    assert.deepEqual(await movesIn(HALF_DEAD), ['table 1: 16 files', 'table 1: 16 files'])
   })
 
-  it('limits a pass by bytes, even if the oldest files are the largest', async () => {
-    assert.equal(
-      (await movesIn([...some(20, 64, 40), ...some(900, 0.01, 0)]))[0],
-      '0 to 1: 2 files',
-    )
+  it('runs on a disk that is short of space, however large the tables are', async () => {
+    const moves = await movesIn(some(8, 16, 8), { tables: 5000, isShort: true })
+    assert.deepEqual(moves, ['table 1: 8 files'])
   })
 
-  it('uses no more than the free disk space allows', async () => {
-    assert.equal((await movesIn(HALF_DEAD, { free: 88 }))[0], '0 to 1: 1 files')
-    assert.deepEqual(await movesIn(HALF_DEAD, { free: 40 }), [])
+  it('limits a pass by live bytes, even if the oldest files are the largest', async () => {
+    const [first] = await movesIn([...some(20, 64, 32), ...some(900, 0.01, 0)])
+    assert.equal(first, 'table 1: 4 files')
   })
 
-  it('stops when a pass frees nothing', async () => {
-    assert.deepEqual(await movesIn(HALF_DEAD, { isStuck: true }), [
-      '0 to 1: 8 files',
-      '0 to 1: 8 files, forced',
-    ])
+  it('moves as many files as the spare space allows, and at least one', async () => {
+    assert.equal((await movesIn(HALF_DEAD, { spare: 100 }))[0], 'table 1: 2 files')
+    assert.equal((await movesIn(HALF_DEAD, { spare: -1000 }))[0], 'table 1: 1 files')
   })
 
-  it('also frees the values of tables that no newer one overlaps', async () => {
-    assert.deepEqual(await movesIn(HALF_DEAD, { isOverlapped: false }), [
-      '0 to 1: 8 files, forced',
-      '0 to 1: 8 files, forced',
-    ])
+  it('stops when a table does not fit, or a pass frees nothing', async () => {
+    assert.deepEqual(await movesIn(HALF_DEAD, { fits: false, referring: 3 }), ['table 1: 16 files'])
+    assert.equal((await movesIn(HALF_DEAD, { isStuck: true })).length, 2)
   })
 
-  it('compacts in slices that cover every key', async () => {
-    assert.deepEqual(await movesIn(some(32, 16, 12), { tables: 512 }), [
-      '0 to 0.5: 32 files, forced',
-      '0.5 to 1: 32 files, forced',
+  it('rewrites each table that refers to the files, and no other', async () => {
+    assert.deepEqual(await movesIn(some(32, 16, 12), { referring: 2 }), [
+      'table 1: 32 files',
+      'table 2: 32 files',
     ])
   })
 
   it('merges many small files even without garbage', async () => {
-    assert.deepEqual(await movesIn(some(1100, 0.01, 0)), ['0 to 1: 1100 files'])
+    assert.deepEqual(await movesIn(some(1100, 0.01, 0)), ['table 1: 1100 files'])
   })
 })

@@ -8,6 +8,7 @@ import { FatalError } from '../../src/base/errors.ts'
 import { nodeFileSystem } from '../../src/storage/node-files.ts'
 import { spaceToCompact } from '../../src/storage/rocks-compaction.ts'
 import { openRocksEngine } from '../../src/storage/rocks-engine.ts'
+import { reserveBytes, spaceOfTablesFrom } from '../../src/storage/rocks-reserve.ts'
 import { WriteBatch } from '../../src/storage/write-batch.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 import { bytes, describeEngine } from './engine-suite.ts'
@@ -49,6 +50,30 @@ describe('the space that a compaction needs', () => {
   })
 })
 
+describe('the disk reserve', () => {
+  const MIB = 2 ** 20
+  const reserve = (configured: number, tables: number, taken = 0): number =>
+    reserveBytes(configured * MIB, tables * MIB, taken * MIB) / MIB
+
+  it('grows with the tables until it holds the largest step of a compaction', () => {
+    const reserves = [0, 64, 400, 1600, 90_000].map((tables) => reserve(256, tables))
+    assert.deepEqual(reserves, [256, 256, 592, 1792, 1792])
+    assert.equal(reserve(4096, 90_000), 4096)
+  })
+
+  it('stays at a setting below the default', () => {
+    assert.deepEqual([reserve(0, 400), reserve(255, 400)], [0, 255])
+  })
+
+  it('omits what a running compaction has already taken', async () => {
+    assert.deepEqual([reserve(256, 400, 100), reserve(256, 400, 450)], [492, 256])
+    const path = directories.make()
+    for (const name of ['000009.sst', '000010.sst', '000011.blob'])
+      writeFileSync(join(path, name), randomBytes(MIB))
+    assert.equal(Math.round((await spaceOfTablesFrom(path, 10)) / MIB), 1)
+  })
+})
+
 describe('rocks engine', () => {
   afterEach(() => sinon.restore())
 
@@ -75,7 +100,7 @@ describe('rocks engine', () => {
 
   it('reads about one block per get from a table whose filter is too large to cache', async function () {
     if (process.platform !== 'linux') this.skip()
-    // 10 bits per key exceed a shard of the block cache from 420,000 keys on.
+    // 10 bits per key exceed a shard of the block cache, 512 KiB, from 420,000 keys on.
     const rows = 500_000
     const key = (row: number): Buffer => bytes(row.toString(36).padStart(4, '0'))
     const options = { path: directories.make(), createIfMissing: true, writeBufferBytes: 64 << 20 }
@@ -200,6 +225,59 @@ describe('rocks engine', () => {
       await engine.close()
     })
   }
+
+  it('reclaims dead values on a nearly full disk, without rewriting the tables of other rows', async () => {
+    const MIB = 2 ** 20
+    const path = directories.make()
+    const options = { path, createIfMissing: true, diskReserveBytes: 256 * MIB }
+    const engine = await openRocksEngine(options)
+    const write = async (count: number, add: (batch: WriteBatch, i: number) => unknown) => {
+      const batch = new WriteBatch()
+      for (let i = 0; i < count; i++) add(batch, i)
+      await engine.write(batch)
+      await engine.flush()
+    }
+    const record = randomBytes(2_000)
+    for (const table of ['a', 'b', 'c']) {
+      await write(13_000, (batch, i) => batch.put(bytes(`${table}${i}`), record))
+      await engine.compact(bytes(table), bytes(`${table}~`))
+    }
+    const records = readdirSync(path).filter((name) => name.endsWith('.sst'))
+    const recordBytes = tableBytes(path)
+    assert.equal(await engine.reserveBytes!(), recordBytes + 192 * MIB)
+    // Less than a third of the database becomes garbage, and the tables take a third of the space.
+    sinon.stub(nodeFileSystem, 'freeBytes').resolves(200 * MIB)
+    const large = randomBytes(40_000)
+    for (const file of ['x', 'y'])
+      await write(200, (batch, i) => batch.put(bytes(`${file}${i}`), large))
+    for (const file of ['x', 'y'])
+      await write(200, (batch, i) => i % 10 > 0 && batch.delete(bytes(`${file}${i}`)))
+    assert(await engine.compact(bytes('x'), bytes('z'), 0.1))
+    await eventually('the space is back', () => tableBytes(path) < recordBytes + 2 * MIB)
+    assert.deepEqual(
+      records.filter((name) => readdirSync(path).includes(name)),
+      records,
+    )
+    assert.deepEqual(await engine.multiGet([bytes('x10'), bytes('y11')]), [large, undefined])
+    await engine.close()
+  })
+
+  it('has the block cache of the memory budget, and the table format of RocksDB 10', async () => {
+    const path = directories.make()
+    const engine = await openRocksEngine({ path, createIfMissing: true })
+    await engine.write(new WriteBatch().put(bytes('k'), bytes('1')))
+    await engine.flush()
+    assert.equal(await engine.property('rocksdb.block-cache-capacity'), String(32 * 2 ** 20))
+    await engine.close()
+    const table = readFileSync(
+      join(
+        path,
+        readdirSync(path).find((name) => name.endsWith('.sst'))!,
+      ),
+    )
+    // A table ends with its format version (u32) and a magic number (u64).
+    assert.equal(table.readUInt32LE(table.length - 12), 6)
+  })
 
   it('starts no compaction after stopCompactions, and still serves writes', async () => {
     const engine = await openRocksEngine({ path: directories.make(), createIfMissing: true })

@@ -8,6 +8,7 @@
 import type { NodeId } from '../../base/ids.ts'
 import { isEvictingLeaders } from '../../placement/state/nodes.ts'
 import { gathersLeaders } from '../../placement/state/replica-sets.ts'
+import { diskReserveOf } from '../common/context/environment.ts'
 import type { NodeContext } from '../common/context/node-context.ts'
 import { LeaderEviction } from '../store/multiraft/leader-eviction.ts'
 import type { RaftDriver } from '../store/multiraft/raft-driver.ts'
@@ -68,7 +69,7 @@ export class LeaderFitness {
   update(): void {
     const { self, cluster } = this.context
     const { heartbeats, clock } = this.peers
-    this.diskSpace.update(this.context.resources().diskFreeBytes)
+    this.diskSpace.update(this.context.resources().diskFreeBytes, diskReserveOf(this.context))
     const { isShort } = this.diskSpace
     if (isShort !== heartbeats.localHealth.diskFull) this.logDiskSpace(isShort)
     const resting =
@@ -118,7 +119,7 @@ export class LeaderFitness {
 
   private logDiskSpace(isShort: boolean): void {
     const { resources, log } = this.context
-    const { diskReserve } = this.context.config
+    const diskReserve = diskReserveOf(this.context)
     const fields = { diskFreeBytes: resources().diskFreeBytes, diskReserve }
     if (isShort) {
       const message =

@@ -256,6 +256,7 @@ export function openDirectory(
         createIfMissing,
         writeBufferBytes: config.writeBuffer,
         openFilesMax: engineFiles,
+        diskReserveBytes: config.diskReserve,
       }),
     openLog: (path, createIfMissing) =>
       RaftLog.open({
@@ -291,7 +292,7 @@ async function createAndStartNode(
   const revoked = new RevokedFile(fileSystem, systemScheduler, config.data, (error) => {
     log('error', 'cannot store the list of revoked certificates', { reason: messageOf(error) })
   })
-  const resources = new ResourceMonitor(config.data)
+  const resources = new ResourceMonitor(config.data, directory.engine)
   await resources.measure()
   const node: Node = new Node(config, {
     ...systemEnvironment(config, bootId, { server, security }, netLog),

@@ -25,11 +25,21 @@ export const LOG_ALLOWANCE_FACTOR = 16
 export interface Resources {
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number
+  /** The reserve that the engine needs; undefined = the setting `diskReserve`. */
+  readonly diskReserveBytes?: number
   readonly memoryBytes: number
   /** CPU time of all threads since the start, in milliseconds; undefined in the simulator. */
   readonly cpuMs?: number
   /** Undefined in the first seconds. */
   readonly cpuLoad?: CpuLoad | undefined
+}
+
+/** The free space on the data disk, in bytes, below which the node rejects writes. */
+export function diskReserveOf(node: {
+  readonly config: { readonly diskReserve: number }
+  readonly resources: () => Resources
+}): number {
+  return node.resources().diskReserveBytes ?? node.config.diskReserve
 }
 
 /** A problem that needs an administrator's attention. `kvctl doctor` reports it. */

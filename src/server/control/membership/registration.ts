@@ -5,6 +5,7 @@
 import { FatalError } from '../../../base/errors.ts'
 import { PROTOCOL, VERSION } from '../../../base/version.ts'
 import type { StatusReport, NodeRejection } from '../../../net/peer/transport.ts'
+import { diskReserveOf } from '../../common/context/environment.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 import type { PeerHeartbeats } from '../../common/peers/peer-heartbeats.ts'
 import { fatalForMember } from './rejections.ts'
@@ -45,7 +46,7 @@ export class Registration {
       speaks: release.supported,
       uptimeSeconds: Math.floor((clock.monotonicMs() - this.startedMs) / 1000),
       ...resources(),
-      diskReserveBytes: config.diskReserve,
+      diskReserveBytes: diskReserveOf(this.options),
       memoryLimitBytes: config.memory,
       snapshotRate: Math.ceil(pacer.snapshotRate * pacer.expectedShare),
       healthFlags: peerHeartbeats.localHealth,

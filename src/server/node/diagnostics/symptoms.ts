@@ -2,6 +2,7 @@
 import type { Sliced } from '../../../base/sliced.ts'
 import type { MetricsHistory } from '../../../metrics/history.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import { diskReserveOf } from '../../common/context/environment.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 import type { StalledWatch } from '../../gateway/watch/stalled-watches.ts'
 import type { Peers } from '../../common/peers/peers.ts'
@@ -111,7 +112,7 @@ export class Symptoms {
   private ofDisk(): Symptom[] {
     const samples = this.sources.history.samples()
     const latency = logLatency(samples)
-    const filling = diskFilling(samples, this.context.config.diskReserve)
+    const filling = diskFilling(samples, diskReserveOf(this.context))
     const symptoms: Symptom[] = []
     if (latency) symptoms.push({ kind: 'log-write', since: latency.since, value: latency.ms })
     if (filling) {

@@ -26,7 +26,11 @@ import { isStagedMetaKey, metaBounds } from '../../../shard/rows/keys.ts'
 import { HeadCacheBudget } from '../../../shard/state/head-cache-budget.ts'
 import { scanPages, type Row } from '../../../storage/engine.ts'
 import { WriteBatch } from '../../../storage/write-batch.ts'
-import { LOG_ALLOWANCE_FACTOR, type Resources } from '../../common/context/environment.ts'
+import {
+  diskReserveOf,
+  LOG_ALLOWANCE_FACTOR,
+  type Resources,
+} from '../../common/context/environment.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 import type { PlacementReplica } from '../placement/placement-replica.ts'
 import { decodePlacementRow, PLACEMENT_ROW_KEY } from '../placement/placement-row.ts'
@@ -206,7 +210,7 @@ export class Store extends Replicas implements ReplicaOwner {
       catchUps,
       truncator: this.logTruncator,
       allowanceBytes: logAllowance ?? LOG_ALLOWANCE_FACTOR * config.logMax,
-      spareBytes: () => freeBytesOf(resources()) - config.diskReserve,
+      spareBytes: () => freeBytesOf(resources()) - diskReserveOf({ config, resources }),
       bytesPerSecond: () => context.pacer.snapshotRate,
       abort: (catchUp) => this.snapshots.abort(catchUp),
     })

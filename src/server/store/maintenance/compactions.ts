@@ -22,7 +22,10 @@ import type { ShardMachine } from '../../../shard/machine.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 
 const CHECK_INTERVAL_MS = 20_000
-/** A shard is compacted once its collected bytes reach this fraction of its remaining bytes. */
+/**
+ * A shard is compacted once its collected bytes reach this fraction of its remaining bytes. While
+ * the disk is too full for writes, any amount will do.
+ */
 const COLLECTED_RATIO_MIN = 1 / 4
 /** Minimum number of bytes that a round of compactions must reclaim, over all shards. */
 const RECLAIM_BYTES_MIN = 8 << 20
@@ -61,6 +64,7 @@ interface Span {
 
 interface CompactionsOptions extends Pick<NodeContext, 'engine' | 'clock' | 'log' | 'fatal'> {
   readonly replicas: () => Iterable<{ readonly machine: Machine }>
+  readonly isDiskFull: () => boolean
 }
 
 export class Compactions {
@@ -80,11 +84,12 @@ export class Compactions {
     const nowMs = this.options.clock.monotonicMs()
     if (this.running || nowMs < this.nextCheckMs) return
     this.nextCheckMs = nowMs + CHECK_INTERVAL_MS
+    const ratioMin = this.options.isDiskFull() ? 0 : COLLECTED_RATIO_MIN
     const due: Machine[] = []
     let bytes = 0
     for (const { machine } of this.options.replicas()) {
       const deleted = this.reclaimableBytes(machine)
-      if (deleted === 0 || deleted < remainingBytes(machine) * COLLECTED_RATIO_MIN) continue
+      if (deleted === 0 || deleted < remainingBytes(machine) * ratioMin) continue
       due.push(machine)
       bytes += deleted
     }

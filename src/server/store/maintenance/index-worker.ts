@@ -9,6 +9,7 @@ import type { ReplicaAlarm } from '../../../net/peer/check-codec.ts'
 import type { Keyspace } from '../../../placement/state/keyspaces.ts'
 import type { KeyBounds } from '../../../shard/rows/keys.ts'
 import type { IndexVerifier } from '../check/range-digests.ts'
+import { diskReserveOf } from '../../common/context/environment.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 import { IndexBuilder } from '../../common/indexes/builder.ts'
 import { hasRowsOf } from '../../common/indexes/check.ts'
@@ -18,7 +19,7 @@ import { sweepIndex, type RowOwner } from '../../common/indexes/sweeper.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Store } from '../lifecycle/store.ts'
 
-/** The build pauses below this multiple of `diskReserve`, before the node would reject writes. */
+/** The build pauses below this multiple of the disk reserve, before the node would reject writes. */
 const RESERVE_FACTOR = 1.5
 /** A thorough or repeated sweep waits for this multiple of the duration of the last one. */
 const REST_FACTOR = 20
@@ -264,8 +265,7 @@ export class IndexWorker {
   }
 
   isDiskShort(): boolean {
-    const { config } = this.context
-    return this.context.resources().diskFreeBytes < config.diskReserve * RESERVE_FACTOR
+    return this.context.resources().diskFreeBytes < diskReserveOf(this.context) * RESERVE_FACTOR
   }
 
   private async unlessClosed(wait: Promise<void>): Promise<void> {

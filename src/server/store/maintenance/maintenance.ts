@@ -21,7 +21,7 @@ import { KeyspacePurge } from './keyspace-purge.ts'
 import { ShardSizes } from './shard-sizes.ts'
 
 export interface MaintenanceDependencies {
-  readonly peers: Pick<Peers, 'clock' | 'time' | 'isReachable'>
+  readonly peers: Pick<Peers, 'clock' | 'time' | 'isReachable' | 'heartbeats'>
   readonly driver: Pick<RaftDriver, 'markDirty' | 'pump'>
   readonly store: IndexedStore & Pick<Store, 'deleteOrphanedLists'>
   readonly router: Pick<ShardRouter, 'leaderOf' | 'propose'>
@@ -56,7 +56,8 @@ export class Maintenance {
       markDirty: (shard, isUrgent) => driver.markDirty(shard, isUrgent),
       deleteOrphanedLists: (segment, parents) => store.deleteOrphanedLists(segment, parents),
     })
-    this.compactions = new Compactions({ ...context, replicas })
+    const isDiskFull = (): boolean => peers.heartbeats.localHealth.diskFull
+    this.compactions = new Compactions({ ...context, replicas, isDiskFull })
     this.purge = new KeyspacePurge(cluster.view, replicas, () => peers.time.wallMicros())
     this.index = new IndexWorker(context, store, driver)
     const isDiskShort = (): boolean => this.index.isDiskShort()

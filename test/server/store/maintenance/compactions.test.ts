@@ -39,11 +39,13 @@ describe('compactions', () => {
   let fittingShare: number
   /** Whether it has space for all tables at once. */
   let fitsAll: boolean
+  let isDiskFull: boolean
   /** The rows of a snapshot that has no replica yet. */
   let arrivingBytes: number
   let shards: ReturnType<typeof shard>[]
 
   beforeEach(() => {
+    isDiskFull = false
     time = new FakeTime()
     compacted = []
     shards = []
@@ -53,6 +55,7 @@ describe('compactions', () => {
     arrivingBytes = 0
     compactions = new Compactions({
       clock: time,
+      isDiskFull: () => isDiskFull,
       replicas: () => shards.map((machine) => ({ machine })),
       engine: {
         // Between two tables lie the segments outside the span.
@@ -84,6 +87,15 @@ describe('compactions', () => {
       await time.pass(MINUTE_MS)
     }
   }
+
+  it('compact a shard with a small share of garbage only while the disk is full', async () => {
+    shards = [shard(7, 30 * MIB, 900 * MIB)]
+    await minutes(5)
+    assert.deepEqual(compacted, [])
+    isDiskFull = true
+    await minutes(5)
+    assert.deepEqual(compacted, ['all of 7'])
+  })
 
   it('compact a shard once, after garbage collection has finished', async () => {
     shards = [shard(7, 20 * MIB, 30 * MIB)]

@@ -1,14 +1,15 @@
 /**
  * Admission control by free disk space. A node whose data disk has less free space than the reserve
  * gives up leadership wherever another node can lead, and rejects writes that add data. The reserve
- * is for in-flight writes, for deletes, and for what the node must write as a follower.
+ * is for in-flight writes, for deletes, for what the node must write as a follower, and for the
+ * compactions that return the space.
  */
 import type { RecordedCommand, TransactOperation } from '../../../../shard/messages/command.ts'
 import { rejected, type CallRejection } from '../../../common/calls/calls.ts'
 import type { ReplicaContext } from '../replica-context.ts'
 
-/** Hysteresis: a disk counts as healthy again when this multiple of the reserve is free. */
-const RECOVERY_FACTOR = 1.25
+/** Hysteresis: a disk is healthy again with this fraction of `diskReserve` above its reserve. */
+const RECOVERY_SHARE = 0.25
 
 /** Tracks the free space on this node's data disk. */
 export class DiskSpace {
@@ -16,14 +17,16 @@ export class DiskSpace {
   private short = false
   private freeBytes = Infinity
 
+  /** @param reserveBytes the setting `diskReserve` */
   constructor(reserveBytes: number) {
     this.reserveBytes = reserveBytes
   }
 
-  update(freeBytes: number): void {
+  /** @param neededBytes the reserve, which may have grown beyond the setting */
+  update(freeBytes: number, neededBytes: number): void {
     this.freeBytes = freeBytes
-    if (freeBytes < this.reserveBytes) this.short = true
-    else if (freeBytes >= this.reserveBytes * RECOVERY_FACTOR) this.short = false
+    if (freeBytes < neededBytes) this.short = true
+    else if (freeBytes >= neededBytes + this.reserveBytes * RECOVERY_SHARE) this.short = false
   }
 
   /** Whether free space has fallen below the reserve and has not recovered yet. */
@@ -32,7 +35,7 @@ export class DiskSpace {
   }
 
   /**
-   * Whether less than half of the reserve is left. Even retries of writes that may be logged are
+   * Whether less than half of `diskReserve` is left. Even retries of writes that may be logged are
    * rejected then.
    */
   get isNearlyOut(): boolean {

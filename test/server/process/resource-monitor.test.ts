@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict'
+import { diskReserveOf } from '../../../src/server/common/context/environment.ts'
+import { ResourceMonitor } from '../../../src/server/process/resource-monitor.ts'
+import { DiskSpace } from '../../../src/server/store/replica/limits/disk-space.ts'
+
+describe('the reserve that the engine needs', () => {
+  it('replaces the setting, and rises only with a second measurement', async () => {
+    const needed = [500, 300, 500, 500]
+    const monitor = new ResourceMonitor('.', { reserveBytes: async () => needed.shift()! })
+    monitor.close()
+    const node = { config: { diskReserve: 100 }, resources: () => monitor.latest }
+    const reserves = [diskReserveOf(node)]
+    while (needed.length > 0) {
+      await monitor.measure()
+      reserves.push(diskReserveOf(node))
+    }
+    assert.deepEqual(reserves, [100, 500, 300, 300, 500])
+  })
+
+  it('makes a disk short of space until a quarter of the setting is free above it', () => {
+    const space = new DiskSpace(100)
+    const states = [500, 499, 524, 525].map((free) => {
+      space.update(free, 500)
+      return space.isShort
+    })
+    assert.deepEqual(states, [false, true, true, false])
+  })
+})
