@@ -38,12 +38,13 @@ export async function examine(
     return { status, nodes: known?.nodes ?? (await admin.list('nodes')), shards: [] }
   const hasPlacement =
     Boolean(status.placementLeader) && !status.problems?.some(({ kind }) => kind === 'no-reports')
+  const hasMap = status.shards !== 0
   const [nodes, shards, version, backups, imports, tasks, observed] = await Promise.all([
     known?.nodes ?? admin.list('nodes'),
     known?.shards ?? admin.list('shards'),
-    admin.call('ShowVersion'),
-    admin.list('backups'),
-    admin.call('ListImports'),
+    hasMap ? admin.call('ShowVersion') : undefined,
+    hasMap ? admin.list('backups') : undefined,
+    hasMap ? admin.call('ListImports') : undefined,
     hasPlacement ? admin.list('tasks').catch(ignoring('NO_QUORUM')) : undefined,
     admin.call('ListSymptoms', { hideKeys }).catch(timedOut),
   ])

@@ -1,7 +1,8 @@
 /**
  * Drives cluster bootstrap on the placement leader. It proposes the bootstrap command, waits until
- * all initial members have registered, and then creates the initial shards. Each step is triggered
- * by events instead of waiting for the next tick, to keep startup fast.
+ * all initial members have registered and the cluster version is raised, and then creates the
+ * initial shards. Each step is triggered by events instead of waiting for the next tick, to keep
+ * startup fast.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId } from '../../base/ids.ts'
@@ -15,6 +16,9 @@ import { scatterBound } from '../../placement/state/scatter-width.ts'
 import type { NodeLog } from '../../base/node-log.ts'
 import type { BootstrapConfig } from '../../storage/data-directory.ts'
 import type { PlacementReplica } from '../store/placement/placement-replica.ts'
+
+/** After this long, the wait for an initial member is logged. */
+const WARN_AFTER_MICROS = 10_000_000
 
 export interface ClusterBootstrapOptions extends BootstrapConfig {
   readonly clock: HybridClock
@@ -40,6 +44,7 @@ export function shardsOfEqualMembers({
 export class ClusterBootstrap {
   private readonly options: ClusterBootstrapOptions
   private isProposing = false
+  private hasWarned = false
 
   constructor(options: ClusterBootstrapOptions) {
     this.options = options
@@ -71,7 +76,10 @@ export class ClusterBootstrap {
     const registered = view.nodes().filter(({ identity }) => identity !== '')
     const { members, initialShards, mayCreateShards } = this.options
     const isReady = registered.length >= members.length && mayCreateShards(replica)
-    if (!isReady) return undefined
+    if (!isReady) {
+      this.warnOfWait(cluster.createdAt)
+      return undefined
+    }
     // Another count in the log is one that an earlier leader was given.
     const isDefault =
       initialShards === undefined && cluster.initialShards === severalShardsEach(members.length)
@@ -87,6 +95,13 @@ export class ClusterBootstrap {
       return { kind: 'create-fewest-shards', shards: fewestShards(shares) }
     }
     return { kind: needsCopysets ? 'create-initial-copysets' : 'create-initial-shards' }
+  }
+
+  private warnOfWait(createdAt: number): void {
+    const { clock, log } = this.options
+    if (this.hasWarned || clock.peek() - createdAt < WARN_AFTER_MICROS) return
+    this.hasWarned = true
+    log('warn', 'the initial shards are created once all initial members are running', {})
   }
 
   private bootstrapCommand(): PlacementCommand {

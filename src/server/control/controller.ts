@@ -468,7 +468,7 @@ export class PlacementController {
         const reports = [...this.reports.values()]
         // Let the version reconciler propose the newest version first.
         versions.tick(replica, reports)
-        return versions.mayCreateShards(replica, reports, this.options.clock.peek())
+        return versions.mayCreateShards(replica, reports)
       },
     })
   }

@@ -10,12 +10,6 @@ import {
 } from '../../placement/commands/cluster-version.ts'
 import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 
-/**
- * How long the creation of the initial shards waits for initial members that have not reported
- * their versions.
- */
-const BOOTSTRAP_WAIT_MICROS = 10_000_000
-
 export class VersionReconciler {
   private readonly release: Release
   private isProposing = false
@@ -48,18 +42,16 @@ export class VersionReconciler {
   }
 
   /**
-   * Whether the initial shards may be created. A new cluster must first reach the newest version.
+   * Whether the initial shards may be created. A new cluster must first reach the newest version
+   * that its members support, which takes a report from each. There is no timeout: a cluster with
+   * shards at an older version would count as migrated, and stay there until it is finalized.
    */
-  mayCreateShards(
-    replica: PlacementReplica,
-    reports: readonly VersionReport[],
-    now: number,
-  ): boolean {
-    const { cluster, view } = replica.machine
+  mayCreateShards(replica: PlacementReplica, reports: readonly VersionReport[]): boolean {
+    const { view } = replica.machine
+    if (view.clusterVersion.number >= this.release.supported.newest) return true
     const { blockers, reachable } = versionOutlook(view, reports, this.release)
     // `tick` postpones the raise while entries are unapplied. It must precede the shards.
     if (reachable > view.clusterVersion.number && !this.isProposing) return false
-    const hasTimedOut = now - (cluster?.createdAt ?? 0) > BOOTSTRAP_WAIT_MICROS
-    return hasTimedOut || blockers.every(({ speaks }) => speaks !== undefined)
+    return blockers.every(({ speaks }) => speaks !== undefined)
   }
 }

@@ -8,6 +8,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
 import { bindToScope, currentScope, runInScope } from '../../flow/request-scope.ts'
 import { MIGRATING } from '../../migrations/cluster.ts'
+import { NO_MAP } from '../common/cluster/cluster-state.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
 import { DocumentQueue } from './codec/document-queue.ts'
 import { decodeBounds, LENGTH_ONLY } from './codec/list-codec.ts'
@@ -308,9 +309,7 @@ export class Gateway implements SessionHandler {
   private notReadyReason(): string {
     const { cluster, options } = this.context
     if (cluster.isMigrating) return MIGRATING
-    if (cluster.view.shards.size === 0) {
-      return 'this node has no shard map yet: the cluster is still starting, or the placement group is unreachable'
-    }
+    if (cluster.view.shards.size === 0) return NO_MAP
     return options.timeKnown()
       ? 'this node has not received the access rules yet: the placement group may be unreachable'
       : 'this node has not synchronized its clock with the other nodes yet: none of them is reachable'

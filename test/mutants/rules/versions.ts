@@ -50,6 +50,14 @@ export const VERSIONS: MutantGroup = {
       caughtBy: { tests: [CLUSTER] },
     },
     {
+      name: 'shards-created-without-reports',
+      rule: 'a new cluster creates its shards only once it knows the versions of all initial members',
+      where: 'src/server/control/version-reconciler.ts',
+      find: 'return blockers.every(({ speaks }) => speaks !== undefined)',
+      put: 'return blockers.length < 2',
+      caughtBy: { tests: ['test/cluster/admin/bootstrap.test.ts'] },
+    },
+    {
       name: 'version-pin-overtaken',
       rule: 'the cluster version is not raised after an entry that pins it, even if that entry is not yet applied',
       where: 'src/server/control/version-reconciler.ts',

@@ -18,6 +18,10 @@ import { hasFenceAfter, isFenced, NO_FENCES, withFences } from '../../../shard/s
 import type { ShardSettings } from './shard-settings.ts'
 import { FormerReplicas } from './former-replicas.ts'
 
+/** Why a node serves no request before its map has shards. */
+export const NO_MAP =
+  'this node has no shard map yet: the cluster is still starting, or the placement group is unreachable'
+
 export class ClusterState implements RequestContext {
   readonly view = new ClusterView()
   shardSettings: ShardSettings

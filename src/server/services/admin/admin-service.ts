@@ -6,10 +6,16 @@ import { responseMarginMs } from '../../../base/response-margin.ts'
 import type { Clock, Scheduler } from '../../../base/clock.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { MIGRATING } from '../../../migrations/cluster.ts'
-import { ADMIN_CALLS, type AdminMethod, type AdminRequest } from '../../../net/wire/admin-calls.ts'
+import {
+  ADMIN_CALLS,
+  type AdminMethod,
+  type AdminRead,
+  type AdminRequest,
+} from '../../../net/wire/admin-calls.ts'
 import { asRingKvError, encodeError, statusOfError } from '../../../net/wire/error-codec.ts'
 import { UndecodableRequest } from '../../../net/wire/request-check.ts'
 import { ADMIN_SERVICE, type Handlers } from '../../../net/grpc/services.ts'
+import { NO_MAP } from '../../common/cluster/cluster-state.ts'
 import { adoptClock } from './clocks.ts'
 import type { Audit } from './audit.ts'
 import { backupMethods } from './backup-handlers.ts'
@@ -76,11 +82,26 @@ export interface AdminServiceOptions {
   readonly audit?: Audit | undefined
 }
 
+/** How long a change waits for the migration of the cluster, which may need an administrator. */
+const MIGRATION_WAIT_MS = 5_000
+
 /**
- * How long a change waits for bootstrap, which normally takes a second or two but can be blocked by
- * missing nodes.
+ * The reads that would mistake a missing shard map for an answer. Like changes, they wait for the
+ * map. The others describe a node that has none, or check for it themselves.
  */
-const BOOTSTRAP_WAIT_MS = 5_000
+const READS_OF_MAP: ReadonlySet<AdminMethod> = new Set<AdminRead>([
+  'CheckShard',
+  'ListBackups',
+  'ListCollections',
+  'ListHolds',
+  'ListImports',
+  'ListKeyspaces',
+  'ListSettings',
+  'ListUndecided',
+  'ShowCollection',
+  'ShowKeyspace',
+  'ShowVersion',
+])
 
 /** The implementation to add to a server together with `ADMIN_SERVICE`. */
 export function adminService(
@@ -155,25 +176,24 @@ export function adminService(
   }
   const handlers = Object.entries(methods).map(([key, handle]) => {
     const name = key as AdminMethod
-    const handler = unary(options, node, handle as Handle<unknown>, ADMIN_CALLS[name].changes)
+    const handler = unary(options, node, handle as Handle<unknown>, name)
     return [name, guarded(node, name, handler, options.audit)]
   })
   return Object.fromEntries(handlers) as Handlers<typeof ADMIN_SERVICE>
 }
 
-/**
- * Wraps a handler so that the call gets a response, or an error shortly before its deadline.
- * @param changes whether the request mutates state, in which case a timeout leaves its outcome
- *   unknown
- */
+/** Wraps a handler so that the call gets a response, or an error shortly before its deadline. */
 function unary(
   { clock, scheduler }: AdminServiceOptions,
   node: Node,
   handle: Handle<unknown>,
-  changes: boolean,
+  name: AdminMethod,
 ): Handler {
   const { cluster } = node
-  const isStarted = (): boolean => cluster.view.shards.size > 0 && !cluster.isMigrating
+  // If a change times out, its outcome is unknown.
+  const { changes } = ADMIN_CALLS[name]
+  const needsMap = changes || READS_OF_MAP.has(name)
+  const hasMap = (): boolean => cluster.view.shards.size > 0
   return (call, callback) => {
     let hasResponded = false
     const respondOnce = (send: () => void): void => {
@@ -196,16 +216,26 @@ function unary(
     }
     const remainingMs = Number(call.getDeadline()) - clock.wallMicros() / 1000
     const timeoutMs = Math.min(remainingMs - responseMarginMs(remainingMs), TIMEOUT_MS_MAX)
-    const timer = scheduler.after(Math.max(0, timeoutMs), () => fail(timeoutError(node, changes)))
+    const endMs = clock.monotonicMs() + timeoutMs
+    let awaitsMap = needsMap && !hasMap()
+    const timer = scheduler.after(Math.max(0, timeoutMs), () =>
+      fail(awaitsMap ? new RingKvError('NO_QUORUM', NO_MAP) : timeoutError(node, changes)),
+    )
     Promise.resolve()
       .then(async () => {
         const { request } = call
         if (request instanceof UndecodableRequest) throw request.error
-        // Before bootstrap completes there is nothing to change, so early requests wait for it.
-        if (changes && !isStarted())
-          await node.membership.placement.waitForMap(isStarted, BOOTSTRAP_WAIT_MS)
+        const { placement } = node.membership
+        if (awaitsMap) {
+          await placement.waitForMap(hasMap, Math.max(0, timeoutMs))
+          // A change must not run after its caller was told that it has not.
+          if (hasResponded || !hasMap()) throw new RingKvError('NO_QUORUM', NO_MAP)
+          awaitsMap = false
+        }
+        if (changes && cluster.isMigrating)
+          await placement.waitForMap(() => !cluster.isMigrating, MIGRATION_WAIT_MS)
         if (changes && cluster.isMigrating) throw new RingKvError('NO_QUORUM', MIGRATING)
-        return handle(request, timeoutMs)
+        return handle(request, endMs - clock.monotonicMs())
       })
       .then((response) => respondOnce(() => callback(null, response)), fail)
       .catch(fail)

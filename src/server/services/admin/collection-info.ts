@@ -48,7 +48,7 @@ export async function showCollection(
     collectionNamed(view.keyspaceNamed(keyspaceName) ?? {}, name) !== undefined
   const waitMs = Math.min(PROPAGATION_TIMEOUT_MS, timeoutMs / 2)
   await node.membership.placement.waitForMap(isInMap, waitMs)
-  if (view.version < Math.max(1, mapVersion)) {
+  if (view.version < mapVersion) {
     throw new RingKvError('NO_QUORUM', 'this node has not received the current cluster map yet')
   }
   const keyspace = visibleTo(node, request, keyspaceNamed(node, keyspaceName))
