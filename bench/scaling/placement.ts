@@ -152,7 +152,7 @@ function statusReportOf(id: number): Buffer {
     byteMiddle: 7,
     load: 10,
     loadMiddle: 7,
-    usage: [{ keyspace: keyspaceId(1), keys: 1e5, bytes: 1e7, historyBytes: 1e7 }],
+    usage: [{ keyspace: keyspaceId(1), keys: 1e5, bytes: 1e7, historyBytes: 1e7, receiptBytes: 0 }],
   }))
   const heartbeat: StatusReport = {
     node: nodeId(id),

@@ -337,6 +337,12 @@ const STORAGE = [
     'Size of superseded but still readable versions in the shards that this node leads.',
     by('keyspace', (measurement) => usageOf(measurement, 'historyBytes')),
   ),
+  gauge(
+    // A label for the keyspace would exceed the documented number of series.
+    'ringkv_receipt_bytes',
+    'Size of the receipts of offline edits, of all keyspaces, in the shards that this node leads.',
+    ({ keyspaces }) => keyspaces.reduce((sum, each) => sum + each.receiptBytes, 0),
+  ),
 ]
 
 const BACKUPS = [

@@ -60,6 +60,7 @@ export interface KeyspaceMeasures {
   readonly keys: number
   readonly bytes: number
   readonly historyBytes: number
+  readonly receiptBytes: number
 }
 
 export interface EngineMeasures {

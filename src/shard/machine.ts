@@ -96,7 +96,7 @@ import { newestSizes } from './reads/sizes.ts'
 import { stageRows } from './state/stage-rows.ts'
 import { ShardState } from './state/shard-state.ts'
 import { splitOff } from './commands/split.ts'
-import { clampedUsage, type KeyspaceUse } from './state/usage.ts'
+import { clampedUsage, storedBytes, type KeyspaceUse, type ReportedUse } from './state/usage.ts'
 
 export interface AppliedEntry {
   readonly kind: 'applied'
@@ -318,21 +318,17 @@ export class ShardMachine {
   /**
    * Like `usage`, but counts values that have expired by `now` as history. `changesAt` is when
    * further values expire. The counts are signed, so that their sum over all shards is exact.
-   * Receipts count toward the bytes of their keyspace, but are not keys.
+   * A companion counts as the receipts of its owner.
    */
-  liveUsage(now: number): { readonly usage: KeyspaceUse[]; readonly changesAt: number } {
-    const usage = new Map<KeyspaceId, KeyspaceUse>()
+  liveUsage(now: number): { readonly usage: ReportedUse[]; readonly changesAt: number } {
+    const usage = new Map<KeyspaceId, ReportedUse>()
     let earliest = Infinity
     for (const [id, counts] of this.state.usage) {
       const { changesAt, ...use } = counts.at(now)
       const keyspace = ownerOf(id)
-      const { keys = 0, bytes = 0, historyBytes = 0 } = usage.get(keyspace) ?? {}
-      usage.set(keyspace, {
-        keyspace,
-        keys: isCompanion(id) ? keys : keys + use.keys,
-        bytes: bytes + use.bytes,
-        historyBytes: historyBytes + use.historyBytes,
-      })
+      const none = { keyspace, keys: 0, bytes: 0, historyBytes: 0, receiptBytes: 0 }
+      const own = isCompanion(id) ? { receiptBytes: storedBytes(use) } : use
+      usage.set(keyspace, { ...(usage.get(keyspace) ?? none), ...own })
       earliest = Math.min(earliest, changesAt)
     }
     return { usage: [...usage.values()], changesAt: earliest }

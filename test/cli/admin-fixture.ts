@@ -102,6 +102,7 @@ const KEYSPACES: readonly wire.KeyspaceInfo.$Properties[] = [
     keys: 3,
     bytes: 2 ** 20,
     historyBytes: 2 ** 21,
+    receiptBytes: 2 ** 12,
     writtenBytes: 100,
     writtenSeconds: 100,
   },

@@ -6,7 +6,7 @@ import type { KeyspaceMeasures, Measurement } from '../../src/metrics/measures.t
 import { sampleMeasurement } from './sample-measurement.ts'
 
 function keyspace(id: number): KeyspaceMeasures {
-  return { id, name: `keyspace-${id}`, keys: 1, bytes: 1, historyBytes: 1 }
+  return { id, name: `keyspace-${id}`, keys: 1, bytes: 1, historyBytes: 1, receiptBytes: 1 }
 }
 
 describe('the metrics exporter', () => {
@@ -89,6 +89,7 @@ describe('the metrics exporter', () => {
         .filter((line) => line.startsWith(`${name}{`))
         .reduce((sum, line) => sum + Number(line.split(' ')[1]), 0)
     assert.equal(total('ringkv_keyspace_keys'), 5000)
+    assert(series.includes('ringkv_receipt_bytes 5000'))
     assert.equal(total('ringkv_requests_total'), requests.errors)
   })
 

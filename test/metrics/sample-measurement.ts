@@ -51,7 +51,9 @@ export function sampleMeasurement(): Measurement {
       tasks: { running: 129, blocked: 130 },
       roundTripSeconds: { min: 131, median: 132, max: 133 },
     },
-    keyspaces: [{ id: 7, name: 'users', keys: 134, bytes: 135, historyBytes: 136 }],
+    keyspaces: [
+      { id: 7, name: 'users', keys: 134, bytes: 135, historyBytes: 136, receiptBytes: 1136 },
+    ],
     engine: { stallSeconds: 137, compactionDebtBytes: 138 },
     process: { logLinesDropped: 139, auditLinesDropped: 140, connectionsRejected: 141 },
     certificates: [{ of: 'certificate', secondsLeft: 142 }],

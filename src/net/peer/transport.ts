@@ -19,7 +19,7 @@ import type { ConfState, Message } from '../../raft/messages.ts'
 import type { Epoch } from '../../shard/descriptor.ts'
 import type { MembershipChange } from '../../shard/membership.ts'
 import type { DigestRequest } from '../../shard/range-digest.ts'
-import type { KeyspaceUse } from '../../shard/state/usage.ts'
+import type { ReportedUse } from '../../shard/state/usage.ts'
 import type { wire } from '../wire/protobuf.ts'
 import type { CheckReport, CheckRequest, DigestResponse, ReplicaAlarm } from './check-codec.ts'
 import type { Survivor } from './survivor-codec.ts'
@@ -259,7 +259,7 @@ export interface ShardReport {
   /** One of `ELECTION_CAUSES`; empty unless leading. */
   readonly electionCause?: string
   /** Usage of each keyspace in the shard; empty unless leading. */
-  readonly usage: readonly KeyspaceUse[]
+  readonly usage: readonly ReportedUse[]
 }
 
 /** The status report that every node sends to the placement leader once a second. */

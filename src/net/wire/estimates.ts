@@ -7,7 +7,7 @@
 const UINT32 = 2 ** 32 - 1
 const UINT64 = Number.MAX_SAFE_INTEGER
 
-const USAGE = { keys: UINT64, bytes: UINT64, historyBytes: UINT64 }
+const USAGE = { keys: UINT64, bytes: UINT64, historyBytes: UINT64, receiptBytes: UINT64 }
 const RESOURCES = {
   diskFreeBytes: UINT64,
   diskTotalBytes: UINT64,

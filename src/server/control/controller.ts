@@ -28,7 +28,12 @@ import { commandProblem } from '../../placement/commands/command-check.ts'
 import { fullBytesOf } from '../../placement/state/keyspaces.ts'
 import type { Waiting } from '../../placement/scheduler/waiting.ts'
 import { DEFAULT_LIVENESS, LivenessTracker } from '../../placement/scheduler/liveness-tracker.ts'
-import { clampedUsage, usesNothing, type KeyspaceUse } from '../../shard/state/usage.ts'
+import {
+  clampedReport,
+  storedBytes,
+  usesNothing,
+  type ReportedUse,
+} from '../../shard/state/usage.ts'
 import type { LeaderHint } from '../common/cluster/leader-table.ts'
 import { SchedulingLoop, type ShardLoadReport } from './scheduling-loop.ts'
 import type { Secrets } from '../../security/secrets.ts'
@@ -53,7 +58,7 @@ const STALL_MS_MIN = 500
 
 interface ShardUsage {
   readonly term: number
-  readonly usage: readonly KeyspaceUse[]
+  readonly usage: readonly ReportedUse[]
 }
 
 /** The placement leader's response to a status report. */
@@ -169,10 +174,10 @@ export class PlacementController {
     })
     const causesOf = this.scheduling.causes(replica.machine)
     const shards = [...this.usage].map(([shard, { usage }]) => {
-      // A shard that is small or not measured yet has at least the bytes of its latest versions.
+      // A shard that is small or not measured yet has at least the bytes of its versions.
       const measured = this.shardBytes.get(shard)
       const approximateBytes =
-        measured ?? usage.reduce((sum, use) => sum + clampedUsage(use).bytes, 0)
+        measured ?? usage.reduce((sum, use) => sum + storedBytes(clampedReport(use)), 0)
       return { shard, approximateBytes, usage, ...causesOf(shard) }
     })
     const rejectedNodes = this.rejectedNodes.list(nowMs)
@@ -509,7 +514,7 @@ export class PlacementController {
       // Unless the shard is empty, a size of 0 comes from a new leader that has not measured it
       // yet.
       if (approximateBytes > 0) this.shardBytes.set(shard, approximateBytes)
-      else if (usesNothing(usage.map(clampedUsage))) this.shardBytes.delete(shard)
+      else if (usesNothing(usage.map(clampedReport))) this.shardBytes.delete(shard)
       this.shardLoads.set(shard, report)
       if (known !== undefined) this.growth.record(known.usage, usage, nowMs)
       this.usage.set(shard, { term, usage })

@@ -9,7 +9,7 @@
  */
 import type { KeyspaceId } from '../../base/ids.ts'
 import type { KeyspaceGrowth } from '../../net/peer/transport.ts'
-import type { KeyspaceUse } from '../../shard/state/usage.ts'
+import { storedBytes, type KeyspaceUse } from '../../shard/state/usage.ts'
 
 const PERIOD_MS = 600_000
 
@@ -33,7 +33,7 @@ export class GrowthMeter {
     for (const use of now) {
       const { keyspace } = use
       const known = before.find((each) => each.keyspace === keyspace)
-      const grown = sizeOf(use) - (known === undefined ? 0 : sizeOf(known))
+      const grown = storedBytes(use) - (known === undefined ? 0 : storedBytes(known))
       if (grown > 0) bytes.set(keyspace, (bytes.get(keyspace) ?? 0) + grown)
     }
   }
@@ -58,8 +58,4 @@ export class GrowthMeter {
     this.before = isNext ? this.current : { startMs: startMs - PERIOD_MS, bytes: new Map() }
     this.current = { startMs, bytes: new Map() }
   }
-}
-
-function sizeOf({ bytes, historyBytes }: KeyspaceUse): number {
-  return bytes + historyBytes
 }

@@ -71,17 +71,23 @@ export function* sumKeyspaces(
   now: number,
 ): Sliced<KeyspaceMeasures[]> {
   const sums = new Map(
-    view.keyspaces().map(({ id, name }) => [id, { id, name, keys: 0, bytes: 0, historyBytes: 0 }]),
+    view
+      .keyspaces()
+      .map(({ id, name }) => [
+        id,
+        { id, name, keys: 0, bytes: 0, historyBytes: 0, receiptBytes: 0 },
+      ]),
   )
   let work = 0
   for (const { serving, machine } of replicas) {
     const usage = serving ? machine.liveUsage(now).usage : []
-    for (const { keyspace, keys, bytes, historyBytes } of usage) {
+    for (const { keyspace, keys, bytes, historyBytes, receiptBytes } of usage) {
       const sum = sums.get(keyspace)
       if (sum === undefined) continue
       sum.keys += keys
       sum.bytes += bytes
       sum.historyBytes += historyBytes
+      sum.receiptBytes += receiptBytes
     }
     work += 1 + usage.length
     if (work < SHARDS_PER_SLICE) continue

@@ -36,6 +36,20 @@ export interface KeyspaceUse {
   readonly historyBytes: number
 }
 
+/** The usage that shards report. It includes the keyspace's companion. */
+export interface ReportedUse extends KeyspaceUse {
+  /** Bytes of the receipts of offline edits, with their history. No other count includes them. */
+  readonly receiptBytes: number
+}
+
+/** Counts of either kind, for one keyspace. */
+export type Counts = Omit<KeyspaceUse, 'keyspace'> & { readonly receiptBytes?: number }
+
+/** The bytes of all versions. */
+export function storedBytes({ bytes, historyBytes, receiptBytes = 0 }: Counts): number {
+  return bytes + historyBytes + receiptBytes
+}
+
 /** A histogram bucket that covers the cells [start, end). */
 interface Span {
   readonly start: number
@@ -323,11 +337,7 @@ export class KeyspaceUsage {
 }
 
 /** One shard's counts, or an incomplete sum, as amounts. Sum over shards before calling this. */
-export function clampedUsage({
-  keys,
-  bytes,
-  historyBytes,
-}: Omit<KeyspaceUse, 'keyspace'>): Omit<KeyspaceUse, 'keyspace'> {
+export function clampedUsage({ keys, bytes, historyBytes }: Counts): Omit<KeyspaceUse, 'keyspace'> {
   return {
     keys: Math.max(0, keys),
     bytes: Math.max(0, bytes),
@@ -335,10 +345,15 @@ export function clampedUsage({
   }
 }
 
+/** Like `clampedUsage`, for a report. */
+export function clampedReport(use: Omit<ReportedUse, 'keyspace'>): Omit<ReportedUse, 'keyspace'> {
+  return { ...clampedUsage(use), receiptBytes: Math.max(0, use.receiptBytes) }
+}
+
 /** Whether a shard has neither heads nor history. One with a negative count may have both. */
-export function usesNothing(usage: Iterable<Omit<KeyspaceUse, 'keyspace'>>): boolean {
-  for (const { keys, bytes, historyBytes } of usage) {
-    if (keys !== 0 || bytes !== 0 || historyBytes !== 0) return false
+export function usesNothing(usage: Iterable<Counts>): boolean {
+  for (const { keys, bytes, historyBytes, receiptBytes = 0 } of usage) {
+    if (keys !== 0 || bytes !== 0 || historyBytes !== 0 || receiptBytes !== 0) return false
   }
   return true
 }

@@ -154,7 +154,7 @@ describe('a receipt', () => {
     )
   })
 
-  it('is in no scan, count, watch or number of keys, but in the bytes', async () => {
+  it('is in no scan, count, watch or size of keys, but in a size of its own', async () => {
     const keyspace = 'seen'
     await run(admin.call('CreateKeyspace', { name: keyspace }))
     const from = now()
@@ -181,9 +181,24 @@ describe('a receipt', () => {
     }
     assert.deepEqual(events, ['x'])
     const { keyspaces } = await run(admin.call('ListKeyspaces'))
-    const { keys, bytes } = keyspaces.find(({ name }) => name === keyspace)!
+    const { keys, bytes, historyBytes, receiptBytes } = keyspaces.find(
+      ({ name }) => name === keyspace,
+    )!
     // Each receipt has a writer, the key and four bytes. The value has nine.
-    assert.deepEqual([keys, bytes], [1, 50 * (16 + 1 + 4) + (1 + 9)])
+    assert.deepEqual([keys, bytes, historyBytes, receiptBytes], [1, 1 + 9, 0, 50 * (16 + 1 + 4)])
+    const { shards } = await run(admin.call('ShowKeyspace', { name: keyspace }))
+    assert.deepEqual(shards.map((shard) => shard.receiptBytes).filter(Boolean), [receiptBytes])
+  })
+
+  it('does not count toward the quota', async () => {
+    const keyspace = 'inbox'
+    await run(admin.call('CreateKeyspace', { name: keyspace, quotaBytes: 500 }))
+    await send(add('x', { keyspace, edits: Array.from({ length: 50 }, (_, i) => [`w${i}`, 1, 1]) }))
+    await cluster.time.pass(10_000)
+    const { keyspace: info } = await run(admin.call('ShowKeyspace', { name: keyspace }))
+    assert(info!.receiptBytes! > 500)
+    assert.equal(info!.full, false)
+    await run(kv.put('y', 'more', { keyspace }))
   })
 
   it('is not refused by a full keyspace', async () => {

@@ -79,10 +79,10 @@ export const RECEIPTS_GROUP: MutantGroup = {
     },
     {
       name: 'receipts-counted-as-keys',
-      rule: 'a receipt is not a key',
+      rule: 'a receipt is not a key, and does not count toward the quota',
       where: 'src/shard/machine.ts',
-      find: 'isCompanion(id) ? keys : keys + use.keys',
-      put: 'keys + use.keys',
+      find: '{ receiptBytes: storedBytes(use) } : use',
+      put: '{ ...use, receiptBytes: storedBytes(use) } : use',
       caughtBy: { tests: [CLUSTER] },
     },
     {

@@ -72,7 +72,13 @@ import { listen, newServer, RecordingLog, until } from '../support.ts'
 
 type Respond = (response: ForwardResponse) => void
 
-const USE = { keyspace: keyspaceId(3), keys: 4, bytes: 2 ** 41, historyBytes: 2 ** 42 }
+const USE = {
+  keyspace: keyspaceId(3),
+  keys: 4,
+  bytes: 2 ** 41,
+  historyBytes: 2 ** 42,
+  receiptBytes: 2 ** 43,
+}
 
 const ALARM: ReplicaAlarm = { shard: shardId(4), node: nodeId(2), text: 'it differs' }
 

@@ -43,7 +43,7 @@ function addList(keyspace: KvctlCommand): void {
   const list = keyspace.command('list').description('list the keyspaces').epilog(`
 Examples:
   kvctl keyspace list
-  kvctl keyspace list -o wide       include the history size`)
+  kvctl keyspace list -o wide       include the size of history and receipts`)
   addView(list, async (session) => {
     const rows = await session.admin().list('keyspaces')
     return { print: (output) => output.list({ ...KEYSPACES, rows }) }

@@ -18,6 +18,7 @@ export const KEYSPACES: Layout<Keyspace> = {
     { title: 'size', text: (row) => ifKnown(row, formatBytes(row.bytes ?? 0)), right: true },
     { title: 'quota', text: quotaText, right: true },
     { title: 'history', text: (row) => ifKnown(row, historyText(row)), right: true, wide: true },
+    { title: 'receipts', text: (row) => ifKnown(row, receiptsText(row)), right: true, wide: true },
     { title: 'id', text: ({ id }) => String(id), right: true, wide: true },
   ],
   data: keyspaceData,
@@ -31,6 +32,7 @@ const SHARDS_OF_KEYSPACE: Layout<wire.KeyspaceShard.$Properties> = {
     { title: 'keys', text: ({ keys }) => String(keys ?? 0), right: true },
     { title: 'size', text: ({ bytes }) => formatBytes(bytes ?? 0), right: true },
     { title: 'history', text: historyText, right: true },
+    { title: 'receipts', text: receiptsText, right: true },
   ],
   data: shardData,
   name: ({ shard }) => String(shard),
@@ -57,6 +59,7 @@ export function printKeyspace(
       ['keys', ifKnown(keyspace, String(keyspace.keys ?? 0))],
       ['size', ifKnown(keyspace, `${formatBytes(keyspace.bytes ?? 0)} of keys and values`)],
       ['history', ifKnown(keyspace, historyText(keyspace))],
+      ['receipts', ifKnown(keyspace, receiptsText(keyspace))],
       ['growth', ifKnown(keyspace, growthText(keyspace))],
       ['quota', quotaText(keyspace)],
     ])
@@ -92,6 +95,10 @@ function historyText({ historyBytes }: { historyBytes?: number | null }): string
   return formatBytes(historyBytes ?? 0)
 }
 
+function receiptsText({ receiptBytes }: { receiptBytes?: number | null }): string {
+  return formatBytes(receiptBytes ?? 0)
+}
+
 const DAY_SECONDS = 86_400
 /** Minimum measurement period from which daily growth is extrapolated. */
 const MEASURED_SECONDS_MIN = 60
@@ -110,6 +117,7 @@ function shardData(shard: wire.KeyspaceShard.$Properties): object {
     keys: shard.keys ?? 0,
     bytes: shard.bytes ?? 0,
     historyBytes: shard.historyBytes ?? 0,
+    receiptBytes: shard.receiptBytes ?? 0,
   }
 }
 
@@ -126,6 +134,7 @@ function keyspaceData(keyspace: Keyspace): object {
     keys: keyspace.keys ?? 0,
     bytes: keyspace.bytes ?? 0,
     historyBytes: keyspace.historyBytes ?? 0,
+    receiptBytes: keyspace.receiptBytes ?? 0,
     ...(keyspace.usageUnknown === true ? { usageUnknown: true } : {}),
     ...(keyspace.existed === true ? { existed: true } : {}),
   }

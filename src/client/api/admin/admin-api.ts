@@ -56,6 +56,8 @@ export interface KeyspaceUsage extends Keyspace {
   readonly bytes: number
   /** Bytes of superseded versions that are still readable, with their keys. */
   readonly historyBytes: number
+  /** Bytes of the receipts of offline edits. Like history, they do not count toward the quota. */
+  readonly receiptBytes: number
   /**
    * Whether the keyspace has reached its quota, so that writes that would enlarge it are rejected.
    */
@@ -295,8 +297,8 @@ function keyspaceOf(info: wire.KeyspaceInfo.$Properties): Keyspace {
 }
 
 function usageOf(info: wire.KeyspaceInfo.$Properties): KeyspaceUsage {
-  const { keys, bytes, historyBytes, full } = info as Decoded<typeof info>
-  return { ...keyspaceOf(info), keys, bytes, historyBytes, full }
+  const { keys, bytes, historyBytes, receiptBytes, full } = info as Decoded<typeof info>
+  return { ...keyspaceOf(info), keys, bytes, historyBytes, receiptBytes, full }
 }
 
 function holdOf(info: wire.HoldInfo.$Properties): Hold {

@@ -285,8 +285,8 @@ export class StatusReporter {
       const { load, loadMiddle, crossingCost } = loads.measure(replica)
       const { usage, changesAt } = leading ? replica.machine.liveUsage(now) : NO_USAGE
       if (changesAt < Infinity) this.expiries.set(shard, changesAt)
-      const counts = usage.map(({ keyspace, keys, bytes, historyBytes }) =>
-        [keyspace, keys, bytes, historyBytes].join('/'),
+      const counts = usage.map(({ keyspace, keys, bytes, historyBytes, receiptBytes }) =>
+        [keyspace, keys, bytes, historyBytes, receiptBytes].join('/'),
       )
       const size = `${approximateBytes} ${byteMiddle} ${load} ${loadMiddle} ${crossingCost}`
       const summary = `${leading} ${pinned} ${raft.term} ${config}.${range} ${size} ${counts.join(' ')}`

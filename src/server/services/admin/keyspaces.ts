@@ -16,7 +16,7 @@ import {
   type Keyspace,
   type KeyspaceSpec,
 } from '../../../placement/state/keyspaces.ts'
-import { clampedUsage, type KeyspaceUse } from '../../../shard/state/usage.ts'
+import { clampedReport, type ReportedUse } from '../../../shard/state/usage.ts'
 import type { Node } from '../../node/node.ts'
 import { completeNameChange } from './name-changes.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
@@ -46,7 +46,7 @@ export async function showKeyspace(
   const shards = reports.shards.flatMap(({ shard, usage }) =>
     usage
       .filter((use) => use.keyspace === keyspace.id)
-      .map((use) => ({ shard, ...clampedUsage(use) })),
+      .map((use) => ({ shard, ...clampedReport(use) })),
   )
   shards.sort((a, b) => a.shard - b.shard)
   const written = reports.growth.find((each) => each.keyspace === keyspace.id)
@@ -68,16 +68,22 @@ function infoWithUsage(node: Node, keyspace: Keyspace, reports: ClusterReports):
 }
 
 /** Each keyspace's key and byte counts, summed over all shards. */
-function totalsOf({ shards }: ClusterReports): Map<KeyspaceId, Omit<KeyspaceUse, 'keyspace'>> {
-  const totals = new Map<KeyspaceId, { keys: number; bytes: number; historyBytes: number }>()
-  for (const { keyspace, keys, bytes, historyBytes } of shards.flatMap(({ usage }) => usage)) {
-    const total = totals.get(keyspace) ?? { keys: 0, bytes: 0, historyBytes: 0 }
+function totalsOf({ shards }: ClusterReports): Map<KeyspaceId, Omit<ReportedUse, 'keyspace'>> {
+  const totals = new Map<
+    KeyspaceId,
+    { keys: number; bytes: number; historyBytes: number; receiptBytes: number }
+  >()
+  for (const { keyspace, keys, bytes, historyBytes, receiptBytes } of shards.flatMap(
+    ({ usage }) => usage,
+  )) {
+    const total = totals.get(keyspace) ?? { keys: 0, bytes: 0, historyBytes: 0, receiptBytes: 0 }
     total.keys += keys
     total.bytes += bytes
     total.historyBytes += historyBytes
+    total.receiptBytes += receiptBytes
     totals.set(keyspace, total)
   }
-  for (const [keyspace, total] of totals) totals.set(keyspace, clampedUsage(total))
+  for (const [keyspace, total] of totals) totals.set(keyspace, clampedReport(total))
   return totals
 }
 

@@ -5,14 +5,14 @@
  * per status report, and small changes are not reported.
  *
  * RocksDB's estimate excludes the values in blob files, so the size is at least the bytes that the
- * state machine has counted for the latest versions. The history of large values is not counted: it
- * may all belong to one key, and then no split would help.
+ * state machine has counted for all versions. Every superseded version has a row in the history
+ * table, however large it is, so that table shows at which tokens the history lies. It may all
+ * belong to one key, and then there is no split token.
  */
 import type { ShardId } from '../../../base/ids.ts'
-import type { TokenRange } from '../../../shard/descriptor.ts'
-import { versionRangesOf, type KeyBounds } from '../../../shard/rows/keys.ts'
+import { keyspaceBounds, type KeyBounds } from '../../../shard/rows/keys.ts'
 import { versionRanges } from '../../../shard/state/meta-row.ts'
-import { usesNothing } from '../../../shard/state/usage.ts'
+import { storedBytes, usesNothing } from '../../../shard/state/usage.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import { hasLargeValues, fractionAbove, spanOf, type SizeReader } from '../replica/split-share.ts'
 
@@ -30,6 +30,9 @@ const SPLIT_FRACTION_MIN = 0.1
  */
 const CHANGE_BYTES_MIN = 1 << 16
 const CHANGE_RATIO_MIN = 1 / 16
+
+/** Estimates how many of some bytes are below a token. */
+type BytesBelow = (token: number) => number | Promise<number>
 
 export class ShardSizes {
   private readonly engine: SizeReader
@@ -102,7 +105,7 @@ export class ShardSizes {
     const { shard, machine } = replica
     const meta = machine.internals.meta()
     const engineBytes = await this.sizeOf(versionRanges(meta))
-    const counted = [...machine.usage()].reduce((sum, use) => sum + use.bytes, 0)
+    const counted = [...machine.usage()].reduce((sum, use) => sum + storedBytes(use), 0)
     const bytes = Math.max(engineBytes, counted)
     const known = this.bytes.get(shard)
     const threshold = Math.max(CHANGE_BYTES_MIN, (known ?? 0) * CHANGE_RATIO_MIN)
@@ -128,24 +131,29 @@ export class ShardSizes {
     return below === 0 || below < bytes * SPLIT_FRACTION_MIN ? 0 : low
   }
 
-  /** Returns a function that estimates how many of the shard's bytes are below a token. */
-  private async sizeEstimatorOf({
-    machine,
-  }: KvReplica): Promise<(token: number) => Promise<number>> {
+  private async sizeEstimatorOf({ machine }: KvReplica): Promise<BytesBelow> {
     const { segment, descriptor } = machine.internals.meta()
     const { range } = descriptor
-    const uses = [...machine.usage()]
-    const small = uses.filter((use) => !hasLargeValues(use)).map(({ keyspace }) => keyspace)
-    const large: { readonly bytes: number; readonly span: TokenRange }[] = []
-    for (const use of uses.filter(hasLargeValues)) {
-      large.push({ bytes: use.bytes, span: await spanOf(this.engine, { segment, range }, use) })
+    const parts: BytesBelow[] = []
+    for (const use of [...machine.usage()]) {
+      const evenly = async (bytes: number): Promise<BytesBelow> => {
+        const span = await spanOf(this.engine, { segment, range }, use)
+        return (end) => bytes * (1 - fractionAbove(span, end))
+      }
+      const likeRowsOf = async (table: 'heads' | 'history', bytes: number): Promise<BytesBelow> => {
+        const rowBytes = (end: number): Promise<number> =>
+          this.sizeOf([keyspaceBounds(table, segment, use.keyspace, { ...range, end })])
+        const all = await rowBytes(range.end)
+        // The engine cannot measure a few rows.
+        if (all === 0) return evenly(bytes)
+        return async (end) => (await rowBytes(end)) * Math.max(1, bytes / all)
+      }
+      parts.push(await (hasLargeValues(use) ? evenly(use.bytes) : likeRowsOf('heads', use.bytes)))
+      if (use.historyBytes > 0) parts.push(await likeRowsOf('history', use.historyBytes))
     }
     return async (end) => {
-      const smallBytes = await this.sizeOf(versionRangesOf(segment, small, { ...range, end }))
-      return large.reduce(
-        (sum, { bytes, span }) => sum + bytes * (1 - fractionAbove(span, end)),
-        smallBytes,
-      )
+      const sizes = await Promise.all(parts.map(async (bytesBelow) => bytesBelow(end)))
+      return sizes.reduce((sum, size) => sum + size, 0)
     }
   }
 

@@ -43,7 +43,7 @@ const replicaOf = ({ shard, serving, term, keys }: Shown): KvReplica =>
     descriptor: { epoch: { config: 1, range: 1 } },
     machine: {
       liveUsage: () => ({
-        usage: [{ keyspace: KEYSPACE, keys, bytes: 0, historyBytes: 0 }],
+        usage: [{ keyspace: KEYSPACE, keys, bytes: 0, historyBytes: 0, receiptBytes: 0 }],
         changesAt: Infinity,
       }),
     },

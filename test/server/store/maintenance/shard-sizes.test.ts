@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict'
-import { shardId } from '../../../../src/base/ids.ts'
+import { keyOfText, keyspaceId, segment, shardId, timestamp } from '../../../../src/base/ids.ts'
 import type { KvReplica } from '../../../../src/server/store/replica/kv-replica.ts'
 import { ShardSizes } from '../../../../src/server/store/maintenance/shard-sizes.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { createKeyspace, dropKeyspace } from '../../../../src/server/services/admin/keyspaces.ts'
+import { headKey, historyKey } from '../../../../src/shard/rows/keys.ts'
+import { openRocksEngine } from '../../../../src/storage/rocks-engine.ts'
+import { WriteBatch } from '../../../../src/storage/write-batch.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
+import { TemporaryDirectory } from '../../../storage/temporary-directory.ts'
 
 const MIB = 2 ** 20
 const iterate = () => Promise.resolve([])
@@ -171,6 +175,52 @@ describe('shard sizes', () => {
     failing.enqueue(replica(1))
     await failing.measureNext()
     assert.equal(failing.bytesOf(shardId(1)), 0)
+  })
+})
+
+describe('the size of a shard with history', () => {
+  const directories = new TemporaryDirectory()
+  after(() => directories.removeAll())
+
+  /** Measures 1,000 keys of 3 kB, and 900 MiB of history that is spread over these tokens. */
+  async function measured(tokenOf: (version: number) => number, keys = 1000) {
+    const engine = await openRocksEngine({ path: directories.make(), createIfMissing: true })
+    const [own, keyspace, key] = [segment(1), keyspaceId(1), keyOfText('key')]
+    const batch = new WriteBatch()
+    for (let i = 0; i < 1000; i++)
+      batch.put(headKey(own, keyspace, i * 2 ** 22, key), Buffer.alloc(60))
+    for (let i = 0; i < 10_000; i++)
+      batch.put(historyKey(own, keyspace, tokenOf(i), key, timestamp(i + 1)), Buffer.alloc(30))
+    await engine.write(batch)
+    await engine.flush()
+    const descriptor = { range: { start: 0, end: 2 ** 32 } }
+    const usage = [{ keyspace, keys, bytes: keys * 3000, historyBytes: 900 * MIB }]
+    const machine = {
+      internals: { meta: () => ({ segment: own, descriptor, gcPoints: new Map([[1, 0]]) }) },
+      usage: () => usage,
+      liveUsage: () => ({ usage }),
+    }
+    const replica = { shard: shardId(1), serving: true, machine } as unknown as KvReplica
+    const sizes = new ShardSizes(engine, () => replica)
+    sizes.enqueue(replica)
+    await sizes.measureNext()
+    await engine.close()
+    return {
+      bytes: sizes.bytesOf(replica.shard),
+      middle: sizes.splitTokenOf(replica.shard) / 2 ** 32,
+    }
+  }
+
+  for (const keys of [1000, 0]) {
+    it(`includes large versions, and splits at their median, with ${keys} live keys`, async () => {
+      const { bytes, middle } = await measured((i) => Math.floor((i / 10_000) * 2 ** 30), keys)
+      assert.equal(bytes, keys * 3000 + 900 * MIB)
+      assert(Math.abs(middle - 1 / 8) < 0.01, `the split is at ${middle} of the ring`)
+    })
+  }
+
+  it('has no split token if nearly all of it is the history of one key', async () => {
+    assert.deepEqual(await measured(() => 2 ** 31), { bytes: 3_000_000 + 900 * MIB, middle: 0 })
   })
 })
 
