@@ -104,7 +104,7 @@ function lastToMove(files: readonly BlobFile[], bytes: number): number | undefin
   return files[count - 1]?.number
 }
 
-/** Ends when no table refers to the blob files up to `last`, or no further table can be rewritten. */
+/** Ends when no table refers to the blob files up to `last`, or none can be rewritten. */
 async function pass(database: BlobDatabase, last: number, tableCount: number): Promise<void> {
   const tried = new Set<number>()
   // Background compactions may divide a table meanwhile.

@@ -63,6 +63,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/membership/host-drain.test.ts',
   'test/cluster/admin/incidents.test.ts',
   'test/cluster/admin/data-spread.test.ts',
+  'test/cluster/admin/bootstrap.test.ts',
   'test/cluster/placement/adopted-moves.test.ts',
   'test/cluster/membership/interrupted-operations.test.ts',
   'test/cluster/membership/joining.test.ts',

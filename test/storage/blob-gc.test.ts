@@ -32,29 +32,35 @@ async function movesIn(
   }))
   const moves: string[] = []
   const database: BlobDatabase = {
-    sizes: async () => ({
-      tables: tables * MIB,
-      blobs: sum(files, 'mib') * MIB,
-      dead: sum(files, 'dead') * MIB,
-      blobFiles: files.length,
-    }),
-    layout: async () => ({
-      tables: ssts.map((table) => ({ ...table })),
-      blobFiles: files.map(({ number, mib, dead }) => ({ number, liveBytes: (mib - dead) * MIB })),
-    }),
-    room: async () => ({ spareBytes: spare * MIB, isShort }),
-    moveValues: async ({ firstKey: [index] }, share) => {
+    sizes: () =>
+      Promise.resolve({
+        tables: tables * MIB,
+        blobs: sum(files, 'mib') * MIB,
+        dead: sum(files, 'dead') * MIB,
+        blobFiles: files.length,
+      }),
+    layout: () =>
+      Promise.resolve({
+        tables: ssts.map((table) => ({ ...table })),
+        blobFiles: files.map(({ number, mib, dead }) => ({
+          number,
+          liveBytes: (mib - dead) * MIB,
+        })),
+      }),
+    room: () => Promise.resolve({ spareBytes: spare * MIB, isShort }),
+    moveValues: ({ firstKey: [index] }, share) => {
       const oldest = files.slice(0, Math.floor(share * files.length))
       moves.push(`table ${index}: ${oldest.length} files`)
       const table = ssts[index!]!
-      if (!fits) return false
+      if (!fits) return Promise.resolve(false)
       table.number = ++numbers
-      if (isStuck) return true
+      if (isStuck) return Promise.resolve(true)
       table.oldestBlob = files[oldest.length]?.number ?? numbers + 1
-      if (ssts.some(({ oldestBlob }) => oldestBlob <= oldest.at(-1)!.number)) return true
+      if (ssts.some(({ oldestBlob }) => oldestBlob <= oldest.at(-1)!.number))
+        return Promise.resolve(true)
       const moved = numbered({ mib: sum(oldest, 'mib') - sum(oldest, 'dead'), dead: 0 })
       files = [...files.slice(oldest.length), moved]
-      return true
+      return Promise.resolve(true)
     },
   }
   await freeBlobSpace(database)

@@ -82,7 +82,7 @@ describe('an Admin call before the bootstrap', () => {
       )
       const call = { request, metadata: new Metadata(), getDeadline: () => deadline }
       return new Promise((resolve) =>
-        service[name](call as never, (status: never) =>
+        service[name](call as never, (status: unknown) =>
           resolve(status && errorOfStatus(status)!.code),
         ),
       )

@@ -6,7 +6,9 @@ import { DiskSpace } from '../../../src/server/store/replica/limits/disk-space.t
 describe('the reserve that the engine needs', () => {
   it('replaces the setting, and rises only with a second measurement', async () => {
     const needed = [500, 300, 500, 500]
-    const monitor = new ResourceMonitor('.', { reserveBytes: async () => needed.shift()! })
+    const monitor = new ResourceMonitor('.', {
+      reserveBytes: () => Promise.resolve(needed.shift()!),
+    })
     monitor.close()
     const node = { config: { diskReserve: 100 }, resources: () => monitor.latest }
     const reserves = [diskReserveOf(node)]

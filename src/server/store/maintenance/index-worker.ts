@@ -19,7 +19,7 @@ import { sweepIndex, type RowOwner } from '../../common/indexes/sweeper.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Store } from '../lifecycle/store.ts'
 
-/** The build pauses below this multiple of the disk reserve, before the node would reject writes. */
+/** The build pauses below this multiple of the disk reserve, before the node rejects writes. */
 const RESERVE_FACTOR = 1.5
 /** A thorough or repeated sweep waits for this multiple of the duration of the last one. */
 const REST_FACTOR = 20
