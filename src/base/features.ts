@@ -6,7 +6,10 @@
 import { RingKvError } from './errors.ts'
 import { RELEASE, softwareOf } from './release.ts'
 
-export const FEATURES = {}
+export const FEATURES = {
+  /** The merge rule `position`, in writes and in collections. */
+  positionRule: 16,
+}
 
 type Feature = keyof typeof FEATURES
 

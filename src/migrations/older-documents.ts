@@ -26,6 +26,7 @@ export const documentRulesOf = byEvaluation(DOCUMENT_RULES, {
   comparesNumbers: { areEqualNumbers: () => false },
   comparesTimes: { greaterOf: greaterStringOrNumber },
   ordersRules: { inMatchingOrder: (rules) => rules, isMoreSpecific: () => false },
+  detectsMovedEdits: { hasMovedEdit: () => false },
 })
 
 /** Identifies all elements by their texts if one has no string or integer as its id. */

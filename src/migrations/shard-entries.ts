@@ -79,6 +79,14 @@ const INTRODUCED_IN = {
   ordersRules: 11,
   /** A merged put without an expiry keeps one that it has not seen. */
   keepsUnseenExpiry: 11,
+  /** An object that both sides removed from an array may be one that either has edited. */
+  detectsMovedEdits: 12,
+  /** Corrections of a list's elements are not taken for removals and insertions. */
+  detectsCorrections: 12,
+  /** A put keeps the expiry if its context says that its writer was not shown it. */
+  keepsHiddenExpiry: 12,
+  /** The sides of a conflict have their expiries. */
+  explainsExpiries: 12,
 }
 
 export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_IN]: boolean }

@@ -63,12 +63,11 @@ export function editsOf(diff: Diff): number {
   return diff.reduce((sum, { start, end, from, to }) => sum + (end - start) + (to - from), 0)
 }
 
-/** The diff that changes elements in place, for sequences of one length. */
+/** The diff that changes elements in place, and then appends or removes from the end. */
 export function assignments(base: Int32Array, side: Int32Array): Diff {
   const same: number[] = []
   for (let at = 0; at < base.length; at++) if (base[at] === side[at]) same.push(at)
-  same.push(base.length)
-  return hunksBetween(same, same)
+  return hunksBetween([...same, base.length], [...same, side.length])
 }
 
 /** How often each element occurs in each sequence. */
@@ -189,7 +188,7 @@ function hunksBetween(inBase: ArrayLike<number>, inSide: ArrayLike<number>): Dif
   return hunks
 }
 
-function isSameDiff(a: Diff, b: Diff): boolean {
+export function isSameDiff(a: Diff, b: Diff): boolean {
   return (
     a.length === b.length &&
     a.every(({ start, end, from, to }, at) => {

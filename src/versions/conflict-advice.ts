@@ -1,6 +1,6 @@
 /** What to do about a rejected write, as sentences for the user of the SDK or of `kvctl`. */
-import { unreachable } from '../base/assert.ts'
 import { quoted } from '../base/printable.ts'
+import { hasExpired } from './expiry.ts'
 import { isRemoved, mayBeCounter, suggestRules } from './json/suggest-rules.ts'
 import type { ConflictExplanation, FieldsDetail, UnknownCause } from './version.ts'
 
@@ -54,7 +54,8 @@ export function adviceOf(explanation: ConflictExplanation, words: ConflictWords)
   const isMerge = reason === 'INCOMPATIBLE' || reason === 'BASE_GONE'
   const isGone = theirs ? theirs.value === undefined : explanation.relation === 'CONCURRENT'
   if (isMerge && isGone) {
-    return ['The value was deleted or has expired. Go on only to create it again.', readAgain]
+    const fate = hasExpired(theirs) ? 'has expired' : 'was deleted or has expired'
+    return [`The value ${fate}. Go on only to create it again.`, readAgain]
   }
   // The policy would discard the other side's changes of all fields, on every later conflict too.
   const hasDocument = mine.value?.type === 'json' || theirs?.value?.type === 'json'
@@ -97,7 +98,9 @@ export function adviceOf(explanation: ConflictExplanation, words: ConflictWords)
     case 'RESOLVED':
       return []
     default:
-      return unreachable(reason)
+      // A newer node may have further reasons.
+      reason satisfies never
+      return [readAgain]
   }
 }
 
@@ -125,6 +128,7 @@ function adviceOnFields(
   const kinds = new Set(rules.map(({ adding }) => adding))
   const aims = [
     kinds.has('counter') && 'add up both changes of each integer',
+    kinds.has('position') && 'merge each array position by position',
     kinds.has('list') && 'keep both appends to each array',
   ].filter((aim) => aim !== false)
   if (aims.length > 0) {
@@ -171,6 +175,7 @@ function adviceOnUnknown(cause: UnknownCause, { readAgain, overwrite }: Conflict
     case 'COLLECTED':
       return [readAgain, overwrite]
     default:
-      return unreachable(cause)
+      cause satisfies never
+      return [readAgain, overwrite]
   }
 }

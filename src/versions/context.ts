@@ -5,15 +5,18 @@
  * | --- | --- |
  * | format | 1 byte: 1 = plain clock, 2 = any clock; plus 4 if absent, plus 8 if unseen |
  * | timestamp | 8 bytes, big-endian |
- * | incarnation | varint length, UTF-8 |
+ * | incarnation | varint length, UTF-8; the varint has a needless last byte 0 if `hidesExpiry` |
  * | clock | format 2 only, as in version-codec.ts; format 1 means one event of the store |
  * | checksum | CRC-32 of keyspace id (4 bytes), key, and all of the above; big-endian |
+ *
+ * `hidesExpiry` is no flag of the format, because an SDK of 0.16 rejects a flag that it does not
+ * know. It and the nodes of that release read the longer varint, and ignore the mark.
  *
  * The checksum covers the key, so the context of another key is rejected. It detects accidents:
  * bytes that were truncated, mixed up or converted as text. It does not prevent forgery and does
  * not need to, because a client that may write a key may also write it without a context.
  */
-import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
+import { ByteReader, ByteWriter, MalformedBytes, varintBytes } from '../base/bytes.ts'
 import { timestamp, type Key, type KeyspaceId } from '../base/ids.ts'
 import { CHECKSUM_START, checksumOf, sumBytes, sumLatin1, sumU32 } from './checksum.ts'
 import { isPlainClock, plainClock, readClock, writeClock } from './version-codec.ts'
@@ -25,6 +28,8 @@ const FORMAT_ANY = 2
 const FLAG_ABSENT = 4
 const FLAG_UNSEEN = 8
 const CHECKSUM_BYTES = 4
+/** The bit of a varint's byte that announces another. */
+const VARINT_CONTINUES = 0x80
 
 /**
  * The context of a key without a version. It holds no event, so it is valid in every incarnation.
@@ -49,7 +54,7 @@ export function encodeContext(keyspace: KeyspaceId, key: Key, context: Context):
   const { incarnation, timestamp: at, clock } = context
   const plain = isPlainClock(clock, at, incarnation)
   let bytes: Buffer
-  if (plain && context.isAbsent !== true && context.isUnseen !== true) {
+  if (plain && !context.isAbsent && !context.isUnseen && !context.hidesExpiry) {
     if (template?.incarnation !== incarnation) {
       template = { incarnation, bytes: Buffer.from(encodeFields(context, plain)) }
     }
@@ -64,15 +69,30 @@ export function encodeContext(keyspace: KeyspaceId, key: Key, context: Context):
 
 /** Leaves the checksum 0. */
 function encodeFields(context: Context, plain: boolean): Buffer {
-  const { incarnation, timestamp: at, clock, isAbsent, isUnseen } = context
+  const { incarnation, timestamp: at, clock, isAbsent, isUnseen, hidesExpiry } = context
   const flags = (isAbsent ? FLAG_ABSENT : 0) | (isUnseen ? FLAG_UNSEEN : 0)
   scratch
     .reset()
     .u8((plain ? FORMAT_PLAIN : FORMAT_ANY) | flags)
     .u64be(at)
-    .utf8(incarnation)
+  if (hidesExpiry) writePadded(incarnation)
+  else scratch.utf8(incarnation)
   if (!plain) writeClock(scratch, clock, incarnation)
   return scratch.u32be(0).finish()
+}
+
+/** Like `utf8`, with a needless last byte in the length. */
+function writePadded(text: string): void {
+  const bytes = Buffer.from(text, 'utf8')
+  for (const byte of new ByteWriter(8).varint(bytes.length).finish())
+    scratch.u8(byte | VARINT_CONTINUES)
+  scratch.u8(0).rawLatin1(bytes.toString('latin1'))
+}
+
+/** Sets `hidesExpiry` in the context of a version that has a value. */
+export function withHiddenExpiry(keyspace: KeyspaceId, key: Key, bytes: Uint8Array): Uint8Array {
+  const context = decodeContext(keyspace, key, bytes)
+  return context ? encodeContext(keyspace, key, { ...context, hidesExpiry: true }) : bytes
 }
 
 /**
@@ -139,14 +159,18 @@ function readContext(reader: ByteReader): Context {
     throw new MalformedBytes(`unknown context format ${first}`)
   }
   const at = timestamp(reader.u64be())
+  const { remaining } = reader
   const incarnation = reader.utf8()
+  const size = Buffer.byteLength(incarnation, 'utf8')
+  const hidesExpiry = remaining - reader.remaining > varintBytes(size) + size
   const clock =
     format === FORMAT_PLAIN ? plainClock(at, incarnation) : readClock(reader, incarnation)
   reader.expectEnd()
   const context = { incarnation, timestamp: at, clock }
-  if (first === format) return context
+  if (first === format && !hidesExpiry) return context
   return {
     ...context,
+    ...(hidesExpiry && { hidesExpiry }),
     ...((first & FLAG_ABSENT) !== 0 && { isAbsent: true }),
     ...((first & FLAG_UNSEEN) !== 0 && { isUnseen: true }),
   }

@@ -52,6 +52,16 @@ export function missesNewExpiry(input: WriteInput, base: Version | undefined): b
   return expiry === 0 && deletedAt === undefined && base?.expiry !== input.current!.expiry
 }
 
+/** Whether a put sets no expiry, and its context says that its writer was shown none. */
+export function missesHiddenExpiry({ context, expiry, deletedAt }: IncomingWrite): boolean {
+  return (
+    typeof context !== 'string' &&
+    context.hidesExpiry === true &&
+    expiry === 0 &&
+    deletedAt === undefined
+  )
+}
+
 /** Whether a put has become a delete, and would remove a value that its writer has missed. */
 export function expiresUnseenWrite({ incoming }: WriteInput, head: Version): boolean {
   const isExpiredPut = incoming.value === undefined && incoming.expiry !== 0

@@ -6,11 +6,11 @@
  * The text is generated from a `ConflictExplanation` when it is displayed and is never stored, so
  * its wording may change between releases.
  */
-import { unreachable } from '../base/assert.ts'
 import { printable, quoted } from '../base/printable.ts'
 import { isStoreActor } from './actor.ts'
 import { adviceOf, SDK_WORDS, type ConflictWords } from './conflict-advice.ts'
 import { describeActor, describeChange, describeTime, describeValue } from './describe.ts'
+import { hasExpired } from './expiry.ts'
 import { describePointer } from './json/text.ts'
 import { typeOf } from './types/index.ts'
 import type { Parts } from './types/type.ts'
@@ -85,7 +85,7 @@ export function summarizeConflict(
   words: ConflictWords,
 ): ConflictSummary {
   return {
-    headline: HEADLINES[explanation.relation],
+    headline: HEADLINES[explanation.relation] ?? 'the write conflicts with the stored version',
     sides: summarizeSides(explanation),
     reason: describeReason(explanation),
     overlap: describeOverlap(explanation),
@@ -93,7 +93,8 @@ export function summarizeConflict(
   }
 }
 
-const HEADLINES: Record<ConflictRelation, string> = {
+/** A newer node may send a relation, reason or cause that this file does not know. */
+const HEADLINES: Record<ConflictRelation, string | undefined> = {
   STALE: 'the key was modified after it was read',
   CONCURRENT: 'an offline edit is concurrent with the stored version',
   EXISTS: 'the key already exists, but the write requires it to be absent',
@@ -114,15 +115,19 @@ function summarizeSides(explanation: ConflictExplanation): ConflictSummary['side
     own === undefined
       ? `${arrived}${by(mine.author)}`
       : `edited offline ${describeTime(own.counter)} by ${describeActor(own.actor)}, ${arrived}`
-  // An expiry writes no version, so the base is still the newest one.
-  const hasExpired =
+  const summary = (side: ConflictSide, origin = written(side)): SideSummary =>
+    hasExpired(side)
+      ? { side: undefined, origin: `(expired) at ${describeTime(side.expiry!)}, ${origin}` }
+      : { side, origin }
+  // An older record has no expiries. An expiry writes no version, so the base is still the head.
+  const isBaseExpired =
     base?.value !== undefined && theirs?.timestamp === base.timestamp && theirs.value === undefined
-  const stored = hasExpired ? undefined : theirs
-  const noStored = hasExpired ? '(expired)' : NO_VERSION
+  const hasStored = theirs !== undefined && (hasExpired(theirs) || !isBaseExpired)
+  const noStored = isBaseExpired ? '(expired)' : NO_VERSION
   return {
-    base: { side: base, origin: base ? written(base) : noBase },
-    theirs: { side: stored, origin: stored ? written(stored) : noStored },
-    mine: { side: mine, origin: made },
+    base: base ? summary(base) : { side: undefined, origin: noBase },
+    theirs: hasStored ? summary(theirs) : { side: undefined, origin: noStored },
+    mine: summary(mine, made),
   }
 }
 
@@ -211,6 +216,9 @@ function describeReason(explanation: ConflictExplanation): string {
     case 'EXISTS':
       return 'the ifAbsent precondition failed'
     case 'INCOMPATIBLE':
+      if (hasExpired(theirs)) return 'the stored value has expired'
+      if (hasExpired(mine))
+        return 'the expiry of the write has passed, so it would remove a value that its writer has not seen'
       return theirs?.value === undefined || mine.value === undefined
         ? 'one side wrote the key while the other deleted it, or it expired'
         : `both sides changed the ${mine.value.type} value, and the changes cannot be merged`
@@ -225,7 +233,10 @@ function describeReason(explanation: ConflictExplanation): string {
     case 'BASE_GONE':
       return 'the value that this edit was based on cannot be determined, so the edit cannot be merged'
     case 'UNKNOWN_CONTEXT':
-      return detail?.kind === 'unknown' ? CAUSES[detail.cause] : 'the context cannot be used'
+      return (
+        (detail?.kind === 'unknown' ? CAUSES[detail.cause] : undefined) ??
+        'the context cannot be used'
+      )
     case 'POLICY_ABORT':
       return 'the conflict policy is "abort", which rejects every conflicting write'
     case 'WORK_BOUND':
@@ -235,11 +246,12 @@ function describeReason(explanation: ConflictExplanation): string {
     case 'RESOLVED':
       return 'the conflict policy resolved it'
     default:
-      return unreachable(reason)
+      reason satisfies never
+      return 'this client is older than the node, and cannot explain the reason'
   }
 }
 
-const CAUSES: Record<UnknownCause, string> = {
+const CAUSES: Record<UnknownCause, string | undefined> = {
   MALFORMED: 'the context is corrupt or belongs to another key',
   OTHER_INCARNATION: 'the context was read before a restore or a quorum recovery',
   AHEAD: "the context refers to writes that are not in this key's history",

@@ -229,8 +229,8 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     case 'lost':
       return resolved(input, missed, 'LOST', keptVersion(input, head), false)
     case 'merged': {
-      const keeps = rules.missesNewExpiry(input, missed.base)
-      const write = keeps ? { ...input, incoming: { ...incoming, keepExpiry: true } } : input
+      const keeps = rules.missesNewExpiry(input, missed.base) || rules.missesHiddenExpiry(incoming)
+      const write = keeps ? keepingExpiry(input) : input
       const version = mergedVersion(write, missed, recreates ? incoming.value : resolution.value)
       return resolved(input, missed, 'MERGED', version, true)
     }
@@ -323,13 +323,18 @@ function sawNoValue({ context }: IncomingWrite): boolean {
 /** Applies the write unchanged, as the successor of the head. */
 function follow(input: WriteInput): Evaluation {
   const ownDot = ownDotOf(input.incoming)
+  const keeps = writeRulesOf(input.evaluation).missesHiddenExpiry(input.incoming)
   return {
     kind: 'write',
     outcome: 'APPLIED',
-    version: newVersion(input, ownDot),
+    version: newVersion(keeps ? keepingExpiry(input) : input, ownDot),
     storeDot: ownDot === undefined,
     conflict: undefined,
   }
+}
+
+function keepingExpiry(input: WriteInput): WriteInput {
+  return { ...input, incoming: { ...input.incoming, keepExpiry: true } }
 }
 
 function resolved(

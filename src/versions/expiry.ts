@@ -1,6 +1,6 @@
 /** The rules for the expiry of a put that clients, gateways and shards share. */
 import { timestamp, type Timestamp } from '../base/ids.ts'
-import type { Version } from './version.ts'
+import type { ConflictSide, Version } from './version.ts'
 
 /**
  * The range of Unix times since 2001 in seconds or milliseconds. As microseconds, they are all
@@ -31,6 +31,11 @@ export function lastChangeOf(seen: Pick<Version, 'timestamp' | 'value' | 'expiry
 /** Whether an expiry, which is 0 for never, has passed at `at`. */
 export function hasPassed(expiry: number, at: number): boolean {
   return expiry !== 0 && expiry <= at
+}
+
+/** Whether a side of a conflict has no value because that has expired. */
+export function hasExpired(side: ConflictSide | undefined): boolean {
+  return side?.expiry !== undefined && side.value === undefined
 }
 
 /** The expiry of a value written at `at`, or the greatest timestamp if that is earlier. */

@@ -1,4 +1,5 @@
 /** Builds the structured explanation of a conflict, for the client and the conflict log. */
+import { hasPassed } from './expiry.ts'
 import type { IncomingWrite, WriteInput } from './write-input.ts'
 import { advanceClock, EMPTY_CLOCK, greatestCounter } from './vector-clock.ts'
 import type {
@@ -48,6 +49,25 @@ export function explainUnknown(input: WriteInput, cause: UnknownCause): Conflict
     theirs: current === undefined ? undefined : sideOf(current),
     mine: mySide(input),
     detail: { kind: 'unknown', cause },
+  }
+}
+
+/** Adds the expiry of each side, without which an expired one would pass for a deletion. */
+export function withExpiries(
+  { base, current, incoming, writeTimestamp }: WriteInput,
+  explanation: ConflictExplanation,
+): ConflictExplanation {
+  const dated = (side: ConflictSide, expiry = 0): ConflictSide =>
+    expiry === 0 ? side : { ...side, expiry }
+  const { theirs, mine } = explanation
+  // An offline put may have inherited the expiry that ended it.
+  const passed = [incoming.expiry, current?.expiry ?? 0].find((at) => hasPassed(at, writeTimestamp))
+  const isEnded = incoming.value !== undefined && mine.value === undefined
+  return {
+    ...explanation,
+    base: explanation.base && dated(explanation.base, typeof base === 'string' ? 0 : base.expiry),
+    theirs: theirs && dated(theirs, current?.expiry),
+    mine: dated(mine, isEnded ? passed : 0),
   }
 }
 

@@ -6,7 +6,8 @@
  * clash, because they may be two events, such as two sales from a stock of 10. So does an insertion
  * between elements that the other side replaced. All other hunks are applied in base order. An
  * insertion before an element precedes the other side's replacement of that element. If both sides
- * insert at the same position, the elements of the version with the higher dot come first.
+ * insert at the same position, the elements of the version with the higher dot come first, with
+ * the exception in `isMineFirst`.
  *
  * Elements that both sides inserted are kept twice even if they are equal, because two clients may
  * have enqueued the same job. The result depends only on which dot is higher, not on which side is
@@ -18,7 +19,7 @@
  */
 import type { Diff } from './alignments.ts'
 import { NEWEST_RULES, type EvaluationRules } from '../migrations/shard-entries.ts'
-import { mergeUnambiguously, type Orders } from './merge-ambiguous.ts'
+import { isAppend, mergeUnambiguously, removedBy, type Orders } from './merge-ambiguous.ts'
 import { isSameReordering, moveConflict } from './merge-moves.ts'
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
 import { NumberedSides, type Run } from './numbered-sides.ts'
@@ -43,6 +44,8 @@ interface SequenceRules {
   readonly evaluation: EvaluationRules
   /** Whether the base starts with a number. */
   readonly holdsNumbers: boolean
+  /** Whether *mine* results only from list edits, which correct no element in place. */
+  readonly relative?: boolean | undefined
   readonly budget: WorkBudget
 }
 
@@ -59,6 +62,7 @@ export function mergeLists(
   mine: readonly Scalar[],
   mineIsHigher: boolean,
   evaluation = NEWEST_RULES,
+  relative = false,
 ): MergeResult {
   const interner = new Interner()
   const all = base.concat(theirs, mine)
@@ -66,24 +70,27 @@ export function mergeLists(
   const sides = new NumberedSides(numbers, base.length, theirs.length)
   const budget = { steps: WORK_STEPS_MAX }
   const holdsNumbers = base[0]?.type === 'int'
-  const runs = mergeSequences(sides, { mineIsHigher, evaluation, holdsNumbers, budget })
+  const runs = mergeSequences(sides, { mineIsHigher, evaluation, holdsNumbers, relative, budget })
   return 'kind' in runs ? runs : merged({ type: 'list', value: elementsIn(all, runs) })
 }
 
 /** The runs of the merged sequence, or the reason why there is none. */
 export function mergeSequences(
   sides: NumberedSides,
-  { mineIsHigher, evaluation, holdsNumbers, budget }: SequenceRules,
+  { mineIsHigher, evaluation, holdsNumbers, relative, budget }: SequenceRules,
 ): readonly Run[] | MergeResult {
   const { base, theirs, mine, myStart } = sides
   const [their, my] = [diffSequences(base, theirs, budget), diffSequences(base, mine, budget)]
   if (their === undefined || my === undefined) return unmergeable('WORK_BOUND')
-  const { checksAmbiguity, checksMoves } = evaluation
+  const { checksAmbiguity, checksMoves, detectsCorrections } = evaluation
   const clashes = { equalReplacements: checksAmbiguity, insertionsInReplacements: checksAmbiguity }
+  const isFirst = detectsCorrections ? isMineFirst(sides, their, my, mineIsHigher) : mineIsHigher
   const merge = (one: Diff, other: Diff): Orders | MergeResult =>
-    mergeDiffs(sides, one, other, mineIsHigher, clashes)
+    mergeDiffs(sides, one, other, isFirst, clashes)
   if (checksAmbiguity) {
-    const runs = mergeUnambiguously(sides, [their, my], merge, holdsNumbers, budget)
+    const mayHaveCorrections = detectsCorrections && holdsNumbers && relative !== true
+    const positions = { holdsNumbers, mayHaveCorrections }
+    const runs = mergeUnambiguously(sides, [their, my], merge, positions, budget)
     return 'kind' in runs ? runs : (moveConflict(sides, runs) ?? runs)
   }
   const orders = merge(their, my)
@@ -91,6 +98,22 @@ export function mergeSequences(
   if (!checksMoves) return orders[0]!
   if (isSameReordering(sides)) return [{ start: myStart, end: myStart + mine.length }]
   return moveConflict(sides, orders[0]!) ?? orders[0]!
+}
+
+/**
+ * Whether my insertions precede theirs at the same position. A side that only appended follows one
+ * whose last insertions may be corrections: [4, 6, 8] may have become [4, 8, 0] by two assignments.
+ */
+export function isMineFirst(
+  { base, theirs, mine }: NumberedSides,
+  their: Diff,
+  my: Diff,
+  mineIsHigher: boolean,
+): boolean {
+  const mayCorrect = (side: Int32Array, diff: Diff): boolean =>
+    side.length >= base.length && removedBy(diff) > 0
+  if (mayCorrect(theirs, their) && isAppend(base, mine)) return false
+  return (mayCorrect(mine, my) && isAppend(base, theirs)) || mineIsHigher
 }
 
 /** Applies one diff of each side: first with the higher version's insertions first, then last. */

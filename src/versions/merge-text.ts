@@ -12,7 +12,7 @@
 import { diff3MergeRegions } from 'node-diff3'
 import type { Diff } from './alignments.ts'
 import { NEWEST_RULES } from '../migrations/shard-entries.ts'
-import { mergeUnambiguously, type Orders } from './merge-ambiguous.ts'
+import { mergeUnambiguously, type Orders, type Positions } from './merge-ambiguous.ts'
 import { numberElements, type PackedElements } from './packed-elements.ts'
 import { moveConflict } from './merge-moves.ts'
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
@@ -24,6 +24,8 @@ import {
   type Hunk,
   type WorkBudget,
 } from './sequence-diff.ts'
+
+const LINES: Positions = { holdsNumbers: false, mayHaveCorrections: false }
 
 /** A region of the base that one or both sides changed, and the corresponding run of each side. */
 interface Stretch {
@@ -55,7 +57,7 @@ export function mergeTexts(
     return 'kind' in runs ? runs : [runs]
   }
   const result = checksAmbiguity
-    ? mergeUnambiguously(sides, [theirHunks, myHunks], merge, false, budget)
+    ? mergeUnambiguously(sides, [theirHunks, myHunks], merge, LINES, budget)
     : mergeLines(sides, theirHunks, myHunks, budget)
   if ('kind' in result) return result
   // Blank and repeated lines, such as closing braces, are deleted and inserted without being moved.

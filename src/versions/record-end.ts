@@ -8,10 +8,11 @@
  * Otherwise it stays until the log is full.
  */
 import type { Evaluation } from './evaluate.ts'
+import { withExpiries } from './explain.ts'
 import type { ConflictExplanation, Version } from './version.ts'
 import type { WriteInput } from './write-input.ts'
 
-/** Sets `endsAt` in the explanation of `result`, if it has one. */
+/** Sets `endsAt` and the expiries of the sides in the explanation of `result`, if it has one. */
 export function withRecordEnd(input: WriteInput, result: Evaluation): Evaluation {
   if (!input.evaluation.collectsConflicts) return result
   if (result.kind === 'conflict')
@@ -36,7 +37,8 @@ function dated(input: WriteInput, explanation: ConflictExplanation): ConflictExp
   const readAt = (explanation.base?.value && explanation.base.timestamp) || Infinity
   if (readAt < createdAt || explanation.recreatedAt !== undefined) ends.push(createdAt)
   const endsAt = Math.min(...ends.map((end) => end || Infinity))
-  return endsAt === Infinity ? explanation : { ...explanation, endsAt }
+  const full = input.evaluation.explainsExpiries ? withExpiries(input, explanation) : explanation
+  return endsAt === Infinity ? full : { ...full, endsAt }
 }
 
 /**

@@ -104,6 +104,11 @@ export interface Context {
    * with such a context is rejected.
    */
   readonly isUnseen?: true
+  /**
+   * The version has an expiry that the holder of the context has neither set nor been shown, so a
+   * put without one does not mean to remove it. Ignored before evaluation version 12.
+   */
+  readonly hidesExpiry?: true
 }
 
 /**
@@ -246,6 +251,8 @@ export interface ConflictSide {
   readonly author: string
   /** True if the value or the clock was truncated to fit in a response. */
   readonly truncated?: boolean
+  /** When the value expires or, if the side has none, has expired. Needs evaluation version 12. */
+  readonly expiry?: number
 }
 
 /**

@@ -61,6 +61,7 @@ const KEYSPACES = new Map([
 ])
 
 export const TEST_CONTEXT: RequestContext = {
+  view: { clusterVersion: { number: 16 } },
   keyspace: (name) => KEYSPACES.get(name),
   wasDropped: (name) => name === 'gone',
   limits: TEST_LIMITS,

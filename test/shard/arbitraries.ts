@@ -565,8 +565,13 @@ const aSide: fc.Arbitrary<ConflictSide> = fc
     value: maybeValue,
     author: aText,
     truncated: fc.boolean(),
+    expiry: aTimestamp,
   })
-  .map(({ truncated, ...side }) => (truncated ? { ...side, truncated } : side))
+  .map(({ truncated, expiry, ...side }) => ({
+    ...side,
+    ...(truncated && { truncated }),
+    ...(expiry % 2 === 1 && { expiry }),
+  }))
 
 const anExplanation: fc.Arbitrary<ConflictExplanation> = fc
   .record({

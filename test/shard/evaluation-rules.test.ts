@@ -19,7 +19,7 @@ import type { CommandReply } from '../../src/shard/messages/request.ts'
 import { isDelta } from '../../src/shard/rows/delta-rows.ts'
 import { isHistoryKey } from '../../src/shard/rows/keys.ts'
 import type { RangeCheck } from '../../src/txn/types.ts'
-import { absentContext, markedUnseen } from '../../src/versions/context.ts'
+import { absentContext, markedUnseen, withHiddenExpiry } from '../../src/versions/context.ts'
 import { rulesOf, type EvaluationRules } from '../../src/migrations/shard-entries.ts'
 import { parsePatch } from '../../src/versions/json/patch-steps.ts'
 import { parseRules } from '../../src/versions/json/rules.ts'
@@ -247,6 +247,20 @@ const ROWS: Record<Rule, Row> = {
       s.merge(doc({ n: 0 }), doc({ n: 1 }), doc({ n: 2 }), rules(['/*', 'lww'], ['/n', 'counter'])),
   ],
   keepsUnseenExpiry: [11, 0, LATER, expiryAfterMissingIt],
+  detectsMovedEdits: [
+    12,
+    '["a",{"n":3},{"n":2}]',
+    'OVERLAPPING_EDITS',
+    (s) => s.merge(doc([{ n: 1 }, 'a']), doc(['a', { n: 2 }]), doc(['a', { n: 3 }])),
+  ],
+  detectsCorrections: [
+    12,
+    '[6,7,8,8]',
+    'OVERLAPPING_EDITS',
+    (s) => s.merge(list(8, 8), list(7, 8, 8), list(6, 8, 8)),
+  ],
+  keepsHiddenExpiry: [12, 0, LATER, expiryAfterHidingIt],
+  explainsExpiries: [12, undefined, LATER, expiryInConflict],
 }
 
 function scanBesideOtherPartition(s: Story): string {
@@ -365,6 +379,19 @@ function expiryAfterMissingIt(s: Story): number {
   s.store(letters('ab'), { expiry: LATER })
   s.late(letters('ca'), { context })
   return s.head().expiry
+}
+
+function expiryAfterHidingIt(s: Story): number {
+  const context = withHiddenExpiry(KEYSPACE, KEY, s.store(letters('a'), { expiry: LATER }))
+  s.store(letters('ab'), { context })
+  return s.head().expiry
+}
+
+function expiryInConflict(s: Story): number | undefined {
+  s.store(letters('a'), { expiry: LATER })
+  const reply = s.one(s.single(put('k', letters('b'), { ifAbsent: true })))
+  assert(reply.kind === 'rejected')
+  return reply.rejection.conflicts[0]!.conflict.theirs!.expiry
 }
 
 let lastSpareVersion = 1000

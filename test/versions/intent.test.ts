@@ -3,19 +3,25 @@
  * both intents or be a conflict, and those of the last section must succeed.
  */
 import assert from 'node:assert/strict'
+import { SeededRandom, type Random } from '../../src/base/random.ts'
 import { NEWEST_RULES, rulesOf, type EvaluationRules } from '../../src/migrations/shard-entries.ts'
 import { parseRules } from '../../src/versions/json/rules.ts'
 import { mergeValues } from '../../src/versions/merge.ts'
 import type { Value } from '../../src/versions/value.ts'
 import {
   assigning,
+  cartAfter,
+  cartText,
+  correcting,
   intentsOf,
   listsOf,
   outcomesOf,
+  queuing,
   REMOVE,
   simplest,
   type Element,
   type Intent,
+  type Line,
 } from './intent.ts'
 import { dataIn, doc } from './json/support.ts'
 import { int, list, text } from './support.ts'
@@ -52,6 +58,8 @@ const FORMS = {
 
 /** The rules of release 0.15. */
 const OLDER = rulesOf(10)
+/** The rules of release 0.16. */
+const PREVIOUS = rulesOf(11)
 
 function merge(
   [base, theirs, mine]: readonly (Value | undefined)[],
@@ -222,6 +230,169 @@ describe('a merge carries out both intents or is a conflict', () => {
         assert.equal(merge(values), undefined, values.map(({ value }) => value).join(' | '))
       }
     }
+  })
+})
+
+describe('a merge of realistic edits', () => {
+  const PAIRS = 2000
+  const pick = <Item>(random: Random, items: readonly Item[]): Item =>
+    items[random.integer(0, items.length - 1)]!
+  const some = <Item>(random: Random, least: number, most: number, make: () => Item): Item[] =>
+    Array.from({ length: random.integer(least, most) }, make)
+
+  /** Merges the same random pairs under the previous rules and the newest. */
+  function compared(
+    form: Form,
+    baseOf: (random: Random) => List,
+    edit: (random: Random, base: List) => Intent,
+  ): [before: Tally, after: Tally] {
+    const under = (evaluation: EvaluationRules): Tally => {
+      const random = new SeededRandom(1)
+      const bases = Array.from({ length: PAIRS }, () => baseOf(random))
+      return tally(form, bases, (base) => [[edit(random, base), edit(random, base)]], evaluation)
+    }
+    return [under(PREVIOUS), under(NEWEST_RULES)]
+  }
+
+  const hour = (random: Random): number => pick(random, [8, 8, 8, 8, 0, 4, 6, 7])
+  const sheet = (random: Random): List => some(random, 2, 6, () => hour(random))
+  /** Corrects up to two days, and adds up to one. */
+  const corrected = (random: Random, base: List): Intent => {
+    const value = [...base]
+    some(random, 0, 2, () => (value[random.integer(0, base.length - 1)] = hour(random)))
+    return correcting(base, [...value, ...some(random, 0, 1, () => hour(random))])
+  }
+
+  const counts = ({ wrong, refused }: Tally) => ({ wrong: wrong.length, needless: refused.length })
+
+  for (const name of ['list', 'array with the rule list'] as const) {
+    it(`moves no day of a time sheet in a ${name}, and refuses few more than 0.16 did`, () => {
+      const [before, after] = compared(FORMS[name], sheet, corrected)
+      assert.deepEqual(after.wrong, [])
+      assert.ok(before.wrong.length > 10 && after.merged > PAIRS / 2)
+      const added = after.refused.length - before.refused.length
+      assert.ok(added <= before.wrong.length, JSON.stringify([before, after].map(counts)))
+    })
+  }
+
+  it('takes corrections for what they are in long lists, and in series that start with a gap', () => {
+    const days = (...first: number[]) => list(...first, ...Array<number>(200).fill(8))
+    assert.equal(merge([days(8), days(7, 8), days(6, 8)]), undefined)
+    const gaps = [
+      [null, 8, 8],
+      [null, 7, 8, 8],
+      [null, 6, 8, 8],
+    ].map((f) => doc({ f }))
+    assert.equal(merge(gaps, { rules: { '/f': 'list' } }), undefined)
+  })
+
+  it('appends after the corrections of the other side, whichever is later', () => {
+    for (const { encode, decode, rules } of [
+      FORMS.list,
+      FORMS.array,
+      FORMS['array of objects'],
+    ] as Form[]) {
+      const [base, ...sides] = ['abc', 'acd', 'abce'].map((each) => encode(each.split('')))
+      for (const ordered of [sides, sides.toReversed()])
+        assert.equal(decode(merge([base, ...ordered], { rules })!).join(''), 'acde')
+    }
+  })
+
+  it('merges queues of repeated numbers, and lists of distinct ids, as 0.16 did', () => {
+    const job = (random: Random): number => random.integer(1, 3)
+    const queues = compared(
+      FORMS.list,
+      (random) => some(random, 2, 6, () => job(random)),
+      (random, base) =>
+        random.float() < 0.5
+          ? queuing(base, random.integer(1, 2), [])
+          : queuing(
+              base,
+              0,
+              some(random, 1, 2, () => job(random)),
+            ),
+    )
+    const id = (random: Random): number => random.integer(0, 2 ** 30)
+    const ids = compared(
+      FORMS.list,
+      (random) => some(random, 2, 6, () => id(random)),
+      (random, base) => pick(random, intentsOf(base, [id(random)], 1)),
+    )
+    for (const [before, after] of [queues, ids]) {
+      assert.deepEqual(after, { ...before, wrong: [] })
+      assert.ok(after.merged > 0.9 * PAIRS)
+    }
+  })
+
+  it('merges list edits of repeated numbers, which correct nothing, as 0.16 did', () => {
+    const values = [list(8, 8), list(6, 8, 8), list(7, 8, 8)]
+    assert.deepEqual(merge(values, { relative: true }), list(7, 6, 8, 8))
+  })
+
+  it('merges every pair of corrections of different days under the rule position', () => {
+    const form = { ...FORMS.array, rules: { '/f': 'position' } }
+    const inPlace = (random: Random, base: List) =>
+      assigning(base, corrected(random, base).value.slice(0, base.length))
+    const [, { merged, refused, wrong }] = compared(form, sheet, inPlace)
+    assert.deepEqual([refused, wrong], [[], []])
+    assert.ok(merged > PAIRS / 2)
+  })
+
+  const SKUS = ['tea', 'jam', 'oats', 'milk', 'figs']
+  /** Changes, adds or removes a line. Half of the shops filter the old line out and push. */
+  function shopped(random: Random, base: readonly Line[]): [change: Line, cart: Line[]] {
+    const change = { sku: pick(random, SKUS), qty: pick(random, [0, 2, 3, 4]) }
+    const at = base.findIndex(({ sku }) => sku === change.sku)
+    const others = base.filter(({ sku }) => sku !== change.sku)
+    const cart = at >= 0 && random.float() < 0.5 ? base.with(at, change) : [...others, change]
+    return [change, cart.filter(({ qty }) => qty > 0)]
+  }
+
+  for (const [name, rules, hasIds] of [
+    ['without ids', {}, false],
+    ['without ids under the rule list', { '/items': 'list' }, false],
+    ['with ids', {}, true],
+    ['with ids under the rule list', { '/items': 'list' }, true],
+  ] as const) {
+    it(`neither doubles nor revives a line of a cart ${name}`, () => {
+      const encode = (lines: readonly Line[]) =>
+        doc({ items: lines.map((line) => (hasIds ? { ...line, id: line.sku } : line)) })
+      const [before, after] = [PREVIOUS, NEWEST_RULES].map((evaluation) => {
+        const found: Tally = { merged: 0, refused: [], wrong: [] }
+        const random = new SeededRandom(2)
+        for (let pair = 0; pair < PAIRS / 2; pair++) {
+          const base = SKUS.slice(0, random.integer(1, 4)).map((sku) => ({ sku, qty: 1 }))
+          const [[one, theirs], [other, mine]] = [shopped(random, base), shopped(random, base)]
+          // Without ids, nothing tells that two new lines are of one product.
+          if (one.sku === other.sku && !base.some(({ sku }) => sku === one.sku)) continue
+          const meant = cartAfter(base, [one], [other])
+          const value = merge([base, theirs, mine].map(encode), { rules, evaluation })
+          const name = [base, theirs, mine].map(cartText).join(' | ')
+          if (value === undefined) found.refused.push(...(meant === undefined ? [] : [name]))
+          else if (cartText(dataIn(value).items) === meant) found.merged++
+          else found.wrong.push(name)
+        }
+        return found
+      }) as [Tally, Tally]
+      assert.deepEqual([after.wrong, after.refused], [[], before.refused])
+      assert.ok(after.merged > PAIRS / 4)
+      assert.equal(before.wrong.length > 0, name !== 'with ids')
+    })
+  }
+
+  it('applies inner rules under the rule position, also to arrays that both sides create', () => {
+    const rules = { '/f': 'position', '/f/*': 'position', '/f/*/*': 'counter' }
+    const grids = (...values: unknown[]) => values.map((f) => doc({ f }))
+    assert.deepEqual(merge(grids([[1, 1]], [[2, 1]], [[2, 5]]), { rules }), doc({ f: [[3, 5]] }))
+    assert.deepEqual(merge(grids(undefined, [[1, 0]], [[1, 2]]), { rules }), doc({ f: [[2, 2]] }))
+    for (const mine of [[[1]], [[1, 1, 1]], [[1, 1], []], 'text'])
+      assert.equal(merge(grids([[1, 1]], [[2, 1]], mine), { rules }), undefined)
+    assert.equal(merge(grids([[1, 1]], [[2]], [[1]]), { rules }), undefined)
+  })
+
+  it('merges a log with ids that both sides shorten and extend', () => {
+    const logs = ['ab', 'bc', 'bd'].map((ids) => doc(ids.split('').map((id) => ({ id }))))
+    for (const rules of [{}, { '': 'list' }]) assert.equal(dataIn(merge(logs, { rules })).length, 3)
   })
 })
 

@@ -110,3 +110,55 @@ export function simplest(intents: readonly Intent[]): Intent[] {
   }
   return intents.filter(({ value, operations }) => operations === least.get(value.join()))
 }
+
+/** A line of a cart, and the quantity that a writer gives it; 0 removes it. */
+export interface Line {
+  readonly sku: string
+  readonly qty: number
+}
+
+/**
+ * The lines that carry out both changes, as sorted text; undefined if both sides change one
+ * product, unless both remove it.
+ */
+export function cartAfter(
+  base: readonly Line[],
+  one: readonly Line[],
+  other: readonly Line[],
+): string | undefined {
+  const clashes = one.some((a) => other.some((b) => a.sku === b.sku && a.qty + b.qty > 0))
+  const quantities = new Map([...base, ...one, ...other].map(({ sku, qty }) => [sku, qty]))
+  const lines = [...quantities].map(([sku, qty]) => ({ sku, qty })).filter(({ qty }) => qty > 0)
+  return clashes ? undefined : cartText(lines)
+}
+
+export function cartText(lines: readonly Line[]): string {
+  return lines
+    .map(({ sku, qty }) => `${qty} ${sku}`)
+    .sort()
+    .join()
+}
+
+/** The intent that assigns like `assigning`, and appends what `value` has beyond the base. */
+export function correcting(base: readonly Element[], value: readonly Element[]): Intent {
+  const intent = assigning(base, value.slice(0, base.length))
+  const added = value.slice(base.length)
+  const operations = intent.operations + added.length
+  return { ...intent, inserted: intent.inserted.with(base.length, added), operations, value }
+}
+
+/** The intent that removes elements from the front, and appends others. */
+export function queuing(
+  base: readonly Element[],
+  taken: number,
+  added: readonly Element[],
+): Intent {
+  const { changes, inserted } = assigning(base, base)
+  return {
+    changes: changes.map((_, at) => (at < taken ? REMOVE : undefined)),
+    inserted: inserted.with(base.length, added),
+    assignments: 0,
+    operations: taken + added.length,
+    value: [...base.slice(taken), ...added],
+  }
+}

@@ -48,6 +48,8 @@ class Side:
     clock: dict[str, int]
     clock_dropped: int | None
     truncated: bool
+    # If the side has no value because that has expired: when.
+    expired_at: int | None = None
 
     @property
     def value(self) -> Any:

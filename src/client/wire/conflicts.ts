@@ -32,12 +32,14 @@ export interface ConflictSide {
    */
   readonly timestamp: number
   /**
-   * The whole value; `undefined` for a deletion. If the side has a `preview`, reading this throws
-   * `ANSWER_TOO_LARGE`: read the key, or call `conflicts` with `at`.
+   * The whole value; `undefined` for a deletion or expiry. If the side has a `preview`, reading
+   * this throws `ANSWER_TOO_LARGE`: read the key, or call `conflicts` with `at`.
    */
   readonly value: Value | undefined
   /** In place of `value` if the side is truncated: up to 4 KiB of it, for display. */
   readonly preview?: Value
+  /** Set if the side has no value because that has expired: when, in microseconds. */
+  readonly expiredAt?: number
   /** The `actor` of the client that wrote the version; empty if it had none. */
   readonly author: string
   /** Whether the value or the clock is truncated. `conflicts` with `at` returns them in full. */
@@ -197,6 +199,7 @@ function decodeSide(
   return withPreview({
     timestamp: encoded.timestamp ?? 0,
     value: decodeValue(encoded.preview ?? encoded.value),
+    ...(encoded.expiredAt ? { expiredAt: encoded.expiredAt } : undefined),
     author: encoded.author ?? '',
     truncated: encoded.truncated ?? false,
     clock: { ...encoded.clock?.counters },
@@ -266,5 +269,6 @@ function sideOf(side: ConflictSide): VersionsSide {
     timestamp: timestamp(at),
     clock: { actors, counters: actors.map((actor) => clock[actor]!), dropped: clockDropped },
     value: typedValue(displayedValue(side)),
+    ...(side.expiredAt === undefined ? undefined : { expiry: side.expiredAt }),
   }
 }

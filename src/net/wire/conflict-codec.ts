@@ -6,6 +6,7 @@ import { keyBytes, timestamp, type KeyspaceId } from '../../base/ids.ts'
 import type { ConflictRecord } from '../../shard/rows/conflict-codec.ts'
 import type { Read } from '../../shard/messages/request.ts'
 import type { RejectedWrite } from '../../txn/types.ts'
+import { hasExpired } from '../../versions/expiry.ts'
 import { fromUtf8 } from '../../versions/json/text.ts'
 import { truncateExplanation, sideBoundsOf } from '../../versions/truncate-explanation.ts'
 import {
@@ -119,6 +120,7 @@ function encodeSide(side: ConflictSide): wire.ConflictSide.$Properties {
     [truncated === true ? 'preview' : 'value']: value === undefined ? null : encodeValue(value),
     author,
     truncated: truncated === true,
+    expiredAt: hasExpired(side) ? side.expiry! : null,
   }
 }
 

@@ -6,6 +6,7 @@
  */
 import type { Collection } from '../../model/collections.ts'
 import { invalid, RingKvError, type ErrorCode } from '../../base/errors.ts'
+import type { Versioned } from '../../base/features.ts'
 import { keyOfBytes, keyText, type Key, type KeyspaceId } from '../../base/ids.ts'
 import type { PartitionRule } from '../../model/token.ts'
 import { KEY_BYTES_MAX } from '../../base/size-limits.ts'
@@ -27,6 +28,7 @@ export interface RequestContext {
   /** Whether a keyspace of this name is known to have been dropped. */
   wasDropped(name: string): boolean
   readonly limits: Limits
+  readonly view: Versioned
 }
 
 export const DEFAULT_KEYSPACE_NAME = 'default'

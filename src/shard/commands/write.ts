@@ -1,4 +1,5 @@
 /** The `write` command applies one single-key write, deduplicated by its operation id. */
+import { hidesExpiry } from '../evaluation/kept-expiry.ts'
 import { encodeContext } from '../../versions/context.ts'
 import {
   APPLIED_ONCE,
@@ -119,6 +120,7 @@ function finish(
         incarnation: state.incarnation,
         timestamp: writeTimestamp,
         clock: version.clock,
+        ...(hidesExpiry(write, version.expiry) && { hidesExpiry: true as const }),
       }
       return { kind: 'written', result, context: encodeContext(write.keyspace, write.key, seen) }
     }

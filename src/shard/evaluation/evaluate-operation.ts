@@ -37,6 +37,7 @@ import type { IncomingWrite, WriteInput } from '../../versions/write-input.ts'
 import type { OperationOf, PopOperation, WriteOperation } from '../messages/command.ts'
 import { storedBytes, withExcerpt } from '../rows/outlines.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
+import { hasKeptExpiry } from './kept-expiry.ts'
 import { isConditional } from './operation-costs.ts'
 import { newReceipts, receiptProblem } from './receipts.ts'
 import type { HeadWrite } from './write-heads.ts'
@@ -259,6 +260,7 @@ function recorded(
       if (
         outcome !== 'APPLIED' ||
         keepExpiry === true ||
+        hasKeptExpiry(write, outcome, version.expiry) ||
         (policy !== 'lww' && evaluation.respectsDeletions)
       )
         builtOnExpiry = lesserExpiry(builtOnExpiry, liveExpiry(current))

@@ -40,7 +40,11 @@ export interface ConflictRecord extends DetectedConflict {
   readonly id: OperationId
 }
 
-/** The index is the encoded value, so only append to these lists. */
+/**
+ * The index is the encoded value, so only append to these lists. The SDK of 0.16 throws at a word
+ * that it does not know, so a gateway may send a new one only to a client that has named it, as
+ * with `known_rules`.
+ */
 const RELATIONS: readonly ConflictRelation[] = ['STALE', 'CONCURRENT', 'EXISTS', 'UNKNOWN']
 const REASONS: readonly ConflictReason[] = [
   'EXISTS',
@@ -74,6 +78,10 @@ const HAS_FIELDS = 16
 const HAS_RECREATION = 32
 const HAS_END = 64
 const FLAGS_ALL = 127
+
+/** The flags of a side. */
+const IS_TRUNCATED = 1
+const HAS_EXPIRY = 2
 
 /**
  * Clocks are written with every actor's full name, because an explanation can outlive its
@@ -245,7 +253,9 @@ function readField(reader: ByteReader): ConflictingField {
 function writeSide(writer: ByteWriter, side: ConflictSide): void {
   writer.varint(side.timestamp)
   writeClock(writer, side.clock, NO_INCARNATION)
-  writer.utf8(side.author).bool(side.truncated === true)
+  writer.utf8(side.author)
+  writer.u8((side.truncated === true ? IS_TRUNCATED : 0) | (side.expiry ? HAS_EXPIRY : 0))
+  if (side.expiry) writer.varint(side.expiry)
   writeOptionalValue(writer, side.value)
 }
 
@@ -253,7 +263,9 @@ function readSide(reader: ByteReader): ConflictSide {
   const timestamp = readTimestamp(reader)
   const clock = readClock(reader, NO_INCARNATION)
   const author = reader.utf8()
-  const truncated = reader.bool()
-  const side = { timestamp, clock, value: readOptionalValue(reader), author }
-  return truncated ? { ...side, truncated } : side
+  const flags = reader.u8()
+  if (flags > (IS_TRUNCATED | HAS_EXPIRY)) throw new MalformedBytes(`invalid side flags ${flags}`)
+  const expiry = (flags & HAS_EXPIRY) === 0 ? undefined : { expiry: reader.varint() }
+  const side = { timestamp, clock, value: readOptionalValue(reader), author, ...expiry }
+  return (flags & IS_TRUNCATED) === 0 ? side : { ...side, truncated: true }
 }

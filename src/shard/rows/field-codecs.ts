@@ -206,8 +206,8 @@ export function readOptionalValue(reader: ByteReader): Value | undefined {
   return reader.bool() ? readValue(reader) : undefined
 }
 
-/** In a result, the outcomes are followed by a merge with `keptExpiry`. */
-const RESULT_KINDS = [...OUTCOMES, 'kept-expiry'] as const
+/** In a result, the outcomes are followed by a merge and an applied put with `keptExpiry`. */
+const RESULT_KINDS = [...OUTCOMES, 'kept-expiry', 'applied-kept-expiry'] as const
 
 export function writeWriteResult(writer: ByteWriter, result: WriteResult): void {
   writeResultHead(writer, result)
@@ -220,13 +220,16 @@ export function readWriteResult(reader: ByteReader): WriteResult {
 
 /** Writes all of a result but its value. */
 export function writeResultHead(writer: ByteWriter, result: WriteResult): void {
-  const kind = result.keptExpiry ? 'kept-expiry' : result.outcome
+  const kept = result.outcome === 'MERGED' ? 'kept-expiry' : 'applied-kept-expiry'
+  const kind = result.keptExpiry ? kept : result.outcome
   writer.u8(RESULT_KINDS.indexOf(kind)).varint(result.timestamp)
 }
 
 export function readResultHead(reader: ByteReader): Omit<WriteResult, 'value'> {
   const outcome = readMember(reader, RESULT_KINDS, 'outcome')
   const at = readTimestamp(reader)
+  if (outcome === 'applied-kept-expiry')
+    return { outcome: 'APPLIED', timestamp: at, keptExpiry: true }
   return outcome === 'kept-expiry'
     ? { outcome: 'MERGED', timestamp: at, keptExpiry: true }
     : { outcome, timestamp: at }

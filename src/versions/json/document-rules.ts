@@ -4,7 +4,7 @@
  * `documentRulesOf`
  * there.
  */
-import { identify, mergeOrder } from './merge-arrays.ts'
+import { hasMovedEdit, identify, mergeOrder } from './merge-arrays.ts'
 import { greaterOf } from './merge-rules.ts'
 import type { JsonNode } from './node.ts'
 import { inMatchingOrder, isMoreSpecific } from './rules.ts'
@@ -13,6 +13,7 @@ import { withoutExponents } from './text.ts'
 export const DOCUMENT_RULES = {
   areEqualNumbers,
   greaterOf,
+  hasMovedEdit,
   identify,
   inMatchingOrder,
   isMoreSpecific,

@@ -17,7 +17,10 @@ const FIELD_BYTES = 8
 
 export type Side = 'theirs' | 'mine'
 
-/** A member's name, or the element of an array whose member `name` has the text `id`. */
+/**
+ * A member's name, an index under the rule `position`, or the element of an array whose member
+ * `name` has the text `id`.
+ */
 export type LocationStep = string | { readonly name: string; readonly id: string }
 
 /** Identifies a field in every version of a document, even if elements have moved. */

@@ -30,6 +30,7 @@ export class LastChanges<Field extends { readonly location: Location }> {
 class State {
   private readonly root: JsonNode
   private readonly opened = new Map<JsonNode, ReadonlyMap<string | undefined, JsonNode>>()
+  private readonly indexed = new Map<JsonNode, readonly JsonNode[]>()
 
   constructor(text: string) {
     this.root = new JsonNode(text)
@@ -41,8 +42,14 @@ class State {
     return node?.text
   }
 
+  private elementsOf(array: JsonNode): readonly JsonNode[] {
+    if (!this.indexed.has(array)) this.indexed.set(array, array.elements())
+    return this.indexed.get(array)!
+  }
+
   private child(parent: JsonNode, step: LocationStep): JsonNode | undefined {
     const isMember = typeof step === 'string'
+    if (isMember && parent.isArray) return this.elementsOf(parent)[Number(step)]
     if (!(isMember ? parent.isObject : parent.isArray)) return undefined
     let children = this.opened.get(parent)
     if (children === undefined) {

@@ -4,7 +4,7 @@
  */
 import { diffDistinct } from '../distinct-diff.ts'
 import { packTexts, numberElements } from '../packed-elements.ts'
-import { elementsIn, mergeDiffs, mergeSequences } from '../merge-list.ts'
+import { elementsIn, isMineFirst, mergeDiffs, mergeSequences } from '../merge-list.ts'
 import { NumberedSides } from '../numbered-sides.ts'
 import { areSame, type diffSequences, type WorkBudget } from '../sequence-diff.ts'
 import type { MergeRules } from '../types/type.ts'
@@ -134,6 +134,39 @@ export function withoutIds(
   })
 }
 
+/**
+ * Whether both sides removed an object, and either inserted one that may be its new state: both
+ * have the same id, or none. If two sides filter a line out of a cart and push it with another
+ * quantity, the removals count once, and the cart would get both lines.
+ * @param idAt the id of the element at an index of `arrays`
+ */
+export function hasMovedEdit(
+  arrays: ArraySides,
+  identities: Int32Array,
+  idAt: (index: number) => string | undefined,
+): boolean {
+  const baseCount = arrays.children[0].count
+  // For each identity: how many more the base has than each side.
+  const [base, ...sides] = arrays.divide(identities)
+  const [their, my] = sides.map((side) => {
+    const removed = new Int32Array(identities.length)
+    for (const identity of base) removed[identity]!++
+    for (const identity of side) removed[identity]!--
+    return removed
+  }) as [Int32Array, Int32Array]
+  const removedIds = new Set<string | undefined>()
+  base.forEach((identity, index) => {
+    if (their[identity]! > 0 && my[identity]! > 0 && arrays.node(index).isObject)
+      removedIds.add(idAt(index))
+  })
+  if (removedIds.size === 0) return false
+  const myStart = baseCount + sides[0].length
+  return identities.some((identity, index) => {
+    const isInserted = index >= baseCount && (index < myStart ? their : my)[identity]! < 0
+    return isInserted && arrays.node(index).isObject && removedIds.has(idAt(index))
+  })
+}
+
 /** The identities of the merged array, in order; undefined = a conflict, or the budget ran out. */
 export function mergeOrder(
   identities: Identities,
@@ -160,7 +193,9 @@ export function mergeOrderByDiff(
   // Without ids, a replacement may be several edits, and an insertion belongs between two of them.
   const insertionsInReplacements = evaluation.checksAmbiguity && ids.length === 0
   const clashes = { equalReplacements: false, insertionsInReplacements }
-  const orders = mergeDiffs(sides, their, my, mineIsHigher, clashes)
+  const mayHaveCorrections = evaluation.detectsCorrections && ids.length === 0
+  const isFirst = mayHaveCorrections ? isMineFirst(sides, their, my, mineIsHigher) : mineIsHigher
+  const orders = mergeDiffs(sides, their, my, isFirst, clashes)
   if ('kind' in orders) return undefined
   const order = elementsIn(all, orders[0]!)
   // The list merge duplicates an element that both sides moved, and restores one that was moved by
@@ -198,7 +233,10 @@ export function mergeTextLists(
 ): string | undefined {
   const [base, theirs] = arrays.children
   const sides = new NumberedSides(arrays.numbers, base.count, theirs.count)
-  const holdsNumbers = base.count > 0 && base.node(0).isNumber
+  const first = base.count > 0 ? base.node(0) : undefined
+  // A series of numbers may start with a gap.
+  const isGap = evaluation.detectsCorrections && first?.text === 'null'
+  const holdsNumbers = isGap || first?.isNumber === true
   const runs = mergeSequences(sides, { mineIsHigher, evaluation, holdsNumbers, budget })
   if ('kind' in runs) return undefined
   return arrayText(runs.filter(({ start, end }) => start < end).map((run) => arrays.text(run)))

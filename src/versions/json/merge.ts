@@ -13,14 +13,14 @@ import { ArraySides } from './array-sides.ts'
 import type { DOCUMENT_RULES } from './document-rules.ts'
 import type { LocationStep } from './field-order.ts'
 import { InnerRules } from './inner-rules.ts'
-import { ABSENT, ID, mergedArray, mergeTextLists, withoutIds } from './merge-arrays.ts'
+import { ABSENT, ID, idOf, mergedArray, mergeTextLists, withoutIds } from './merge-arrays.ts'
 import { firstName, MemberCursor, takeEqualMembers } from './member-cursor.ts'
 import { addCounters, mergeSets, OVERFLOW } from './merge-rules.ts'
 import { JsonNode, NO_CHILDREN, type Children } from './node.ts'
 import { documentRulesOf } from '../../migrations/older-documents.ts'
 import { rulesBelow, type PathRule } from './rules.ts'
 import { eachSide, type Sides } from './sides.ts'
-import { fromUtf8, memberText, objectText, pointerOf, stringOf } from './text.ts'
+import { arrayText, fromUtf8, memberText, objectText, pointerOf, stringOf } from './text.ts'
 import { truncateJson } from './truncate.ts'
 
 /** The step budget of a whole document. Parsing three versions of 1 MiB takes a tenth of it. */
@@ -126,7 +126,7 @@ class DocumentMerge {
     if (this.budget.steps < 0 || !fieldOrder.covers(this.location)) return undefined
     const sides = [base, theirs, mine] as const
     const rule = this.rule()
-    if (rule?.kind === 'lww') return this.byRule(rule, sides)
+    if (rule?.kind === 'lww' || rule?.kind === 'position') return this.byRule(rule, sides)
     if (rule === undefined && areObjects(sides)) return this.objects(sides)
     const isByIdentity = rule === undefined || rule.kind === 'key'
     return isByIdentity && areArrays(sides) ? this.arrays(sides, rule?.name) : undefined
@@ -198,6 +198,8 @@ class DocumentMerge {
         return areArrays(sides) ? this.byContent(rule.kind, sides, inner) : undefined
       case 'key':
         return areArrays(sides) ? this.arrays(sides, rule.name) : undefined
+      case 'position':
+        return areArrays(sides) ? this.byPosition(sides) : undefined
     }
   }
 
@@ -221,7 +223,23 @@ class DocumentMerge {
       if (kind === 'set' && inner.additive().areInAddedByBoth(nodes)) return undefined
     }
     if (kind === 'set') return mergeSets(elements)
+    const idAt = (index: number): string | undefined => idOf(elements.node(index), ID, this.budget)
+    if (this.documentRules.hasMovedEdit(elements, elements.numbers, idAt)) return undefined
     return mergeTextLists(elements, this.rules, this.budget)
+  }
+
+  /** Merges the elements at each index, like members. No side may have changed the length. */
+  private byPosition(sides: Changed): string | undefined {
+    const [base, theirs, mine] = this.children(sides)
+    const { count } = mine
+    const isCreated = sides[0] === undefined
+    if (theirs.count !== count || (base.count !== count && !isCreated)) return undefined
+    const elements: string[] = []
+    for (let at = 0; at < count && this.budget.steps >= 0; at++) {
+      const was = isCreated ? undefined : base.node(at)
+      elements.push(this.child(at, [was, theirs.node(at), mine.node(at)]) ?? '')
+    }
+    return arrayText(elements)
   }
 
   /** Walks the three lists of members together, since they are sorted by name. */
@@ -246,7 +264,7 @@ class DocumentMerge {
   /** @param keyName the member that the rule `key` names, if the array has that rule */
   private arrays(sides: Changed, keyName: string | undefined): string | undefined {
     const { budget } = this
-    const { identify, mergeOrder } = this.documentRules
+    const { hasMovedEdit, identify, mergeOrder } = this.documentRules
     const elements = this.elements(sides)
     const identities = budget.steps < 0 ? undefined : identify(elements, keyName, budget)
     // Without ids, an element that both sides changed alike has no base to apply a rule to.
@@ -259,7 +277,8 @@ class DocumentMerge {
       const isOneChange = sides[1].text === sides[2].text && !hasRule && !mayBeTwoEvents
       return isOneChange ? sides[2].text : undefined
     }
-    const { ids, sequences, positions } = identities
+    const { ids, all, sequences, positions } = identities
+    if (hasMovedEdit(elements, all, (index) => ids[all[index]!])) return undefined
     if (hasInnerRule && this.innerRules().areInReplaced(withoutIds(elements, identities))) {
       return undefined
     }

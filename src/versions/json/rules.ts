@@ -4,12 +4,32 @@
  */
 import { describeTyped } from '../../base/describe-value.ts'
 import { invalid } from '../../base/errors.ts'
+import { requireFeature, type Versioned } from '../../base/features.ts'
+import type { StoredRule } from '../../model/collections.ts'
 import { hiddenFirst } from '../../model/rule-order.ts'
 import type { Value } from '../value.ts'
 import { describePointer, pathOf, toUtf8 } from './text.ts'
 
 /** The log stores a rule as its index in this list, so only append to it. */
-export const RULE_KINDS = ['counter', 'max', 'lww', 'atomic', 'set', 'list', 'key'] as const
+export const RULE_KINDS = [
+  'counter',
+  'max',
+  'lww',
+  'atomic',
+  'set',
+  'list',
+  'key',
+  'position',
+] as const
+
+/**
+ * For each rule that the SDK of 0.16 does not know, what a client gets unless it names the rule as
+ * known. That SDK fails at an unknown rule. Without any rule, it would apply a less specific one.
+ */
+const SUBSTITUTES: Readonly<Record<string, string>> = { position: 'list' }
+
+/** The rules that a client must name, to get them from a node. */
+export const NEWER_RULES = Object.keys(SUBSTITUTES)
 
 export interface PathRule {
   /** The member names and array indexes to match; `*` matches any. */
@@ -23,6 +43,7 @@ export const RULES_MAX = 32
 /** Maximum size of a pointer or a rule, in bytes. */
 const RULE_BYTES_MAX = 1024
 const KEY_PREFIX = 'key:'
+const RULE_NAMES = [...RULE_KINDS.filter((kind) => kind !== 'key'), 'key:NAME'].join(', ')
 
 /**
  * Parses pairs of a JSON Pointer and a rule, such as `counter` or `key:sku`.
@@ -49,9 +70,32 @@ export function parseRules(
     const kind = RULE_KINDS.find((known) => known === rule && known !== 'key')
     if (kind !== undefined) return { path, kind, name: '' }
     throw invalid(
-      `the merge rule for ${where} must be one of ${RULE_KINDS.join(', ')}:NAME, not ${describeTyped(rule)}`,
+      `the merge rule for ${where} must be one of ${RULE_NAMES}, not ${describeTyped(rule)}`,
     )
   })
+}
+
+/** The stored rules for a client that merges with them, and knows these of `NEWER_RULES`. */
+export function rulesKnownTo(
+  known: readonly string[] | null | undefined,
+  rules: readonly StoredRule[],
+): StoredRule[] {
+  return rules.map(({ path, rule }) => {
+    return { path, rule: known?.includes(rule) === true ? rule : (SUBSTITUTES[rule] ?? rule) }
+  })
+}
+
+export function isKnownRule(rule: string): boolean {
+  return rule.startsWith(KEY_PREFIX) || RULE_KINDS.some((kind) => kind === rule)
+}
+
+/**
+ * Nodes of the previous release cannot decode the rule `position`.
+ * @throws RingKvError UNIMPLEMENTED
+ */
+export function requireRules(view: Versioned, rules: readonly { rule?: string | null }[]): void {
+  if (rules.some(({ rule }) => rule === 'position'))
+    requireFeature(view, 'positionRule', 'the merge rule position')
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Suggests the merge rules that would resolve the conflicting fields of a document. */
 import type { ConflictExplanation, ConflictingField } from '../version.ts'
+import { ID, idOf } from './merge-arrays.ts'
 import { JsonNode } from './node.ts'
 import { fromUtf8, integerOf, pathOf, pointerOf, toUtf8 } from './text.ts'
 
@@ -9,7 +10,7 @@ const PATH_TRUNCATED_BYTES = 500
 export interface SuggestedRule {
   readonly pointer: string
   /** The rule that would keep both changes, if one does. `lww` merges any field. */
-  readonly adding: 'counter' | 'list' | undefined
+  readonly adding: 'counter' | 'position' | 'list' | undefined
 }
 
 /** Leaves out the fields that no rule resolves, and the root, for which `lww` is an overwrite. */
@@ -27,7 +28,7 @@ export function suggestRules(
     const path = isCut || isRemoved(field) ? undefined : pathOf(bytes)
     if (path === undefined || path.length === 0) continue
     const pointer = fromUtf8(pointerOf(withWildcards(path, roots)))
-    const adding = mayBeCounter(field) ? 'counter' : hasTwoAppends(field) ? 'list' : undefined
+    const adding = addingRule(field)
     rules.set(pointer, rules.has(pointer) && rules.get(pointer) !== adding ? undefined : adding)
   }
   return [...rules].map(([pointer, adding]) => ({ pointer, adding }))
@@ -70,10 +71,29 @@ export function mayBeCounter({ base, theirs, mine }: ConflictingField): boolean 
   return texts.every((text) => text !== undefined && integerOf(text) !== undefined)
 }
 
+function addingRule(field: ConflictingField): SuggestedRule['adding'] {
+  if (mayBeCounter(field)) return 'counter'
+  if (hasSeparatePositions(field)) return 'position'
+  return hasTwoAppends(field) ? 'list' : undefined
+}
+
+/** Whether the sides have assigned different elements of an array, whose elements have no ids. */
+function hasSeparatePositions({ base, theirs, mine, truncated }: ConflictingField): boolean {
+  const [was, their, my] = [base, theirs, mine].map((side) =>
+    !truncated && side?.value.startsWith('[') ? new JsonNode(side.value).elements() : undefined,
+  )
+  if (was === undefined || their?.length !== was.length || my?.length !== was.length) return false
+  if (was.some((element) => idOf(element, ID, { steps: 0 }) !== undefined)) return false
+  return was.every(({ text }, at) => their[at]!.text === text || my[at]!.text === text)
+}
+
 /** Whether both sides have only appended to an array, as far as a truncated field shows. */
 function hasTwoAppends({ base, theirs, mine }: ConflictingField): boolean {
   const start = (base?.value ?? '[]').slice(0, -1)
-  return start.startsWith('[') && [theirs, mine].every((side) => side?.value.startsWith(start))
+  // [1] has not become [12] by an append.
+  const continues = (text = ''): boolean =>
+    text.startsWith(start) && (start === '[' || /[,\]]/.test(text.charAt(start.length)))
+  return start.startsWith('[') && continues(theirs?.value) && continues(mine?.value)
 }
 
 /** Replaces array indexes, as far as the documents, which may be truncated, show them. */

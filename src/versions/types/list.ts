@@ -106,17 +106,17 @@ export const LIST: Type<ListValue> = {
   emptyBase() {
     return { type: 'list', value: [] }
   },
-  merge(base, theirs, mine, { mineIsHigher, evaluation }) {
+  merge(base, theirs, mine, { mineIsHigher, evaluation, relative }) {
     const lists = [base, theirs, mine]
     if (lists.every((list) => listLength(list) <= ARRAY_ELEMENTS_MAX && !heldChunks(list))) {
-      return mergeLists(base.value, theirs.value, mine.value, mineIsHigher, evaluation)
+      return mergeLists(base.value, theirs.value, mine.value, mineIsHigher, evaluation, relative)
     }
     // Equal scalars have equal encodings, which take far less memory than decoded elements.
     const elements = packChunks(lists.flatMap((list) => chunksOf(list).items))
     const sides = new NumberedSides(numberElements(elements), listLength(base), listLength(theirs))
     const budget = { steps: WORK_STEPS_MAX }
     const holdsNumbers = elements.bytes[elements.starts[0]!] === TAG_INT
-    const runs = mergeSequences(sides, { mineIsHigher, evaluation, holdsNumbers, budget })
+    const runs = mergeSequences(sides, { mineIsHigher, evaluation, holdsNumbers, relative, budget })
     return 'kind' in runs ? runs : merged(chunksOfRuns(elements, runs).toList())
   },
 

@@ -127,12 +127,16 @@ class History {
         : kv.delete(key, options))
       this.check('online', saved.outcome, expected)
       assert.deepEqual(saved.value ?? value, model.read().value)
-      this.editors.set(actor, { seen: model.read(), context: (saved.stored ?? saved).context! })
+      this.editors.set(actor, {
+        seen: model.afterWrite(seen),
+        context: (saved.stored ?? saved).context!,
+      })
     } catch (error) {
       if (!isConflict(error)) throw error
       this.check('online', 'CONFLICT', expected)
       const { newestContext } = error.details.conflicts[0]!
-      if (!this.oneIn(3)) this.editors.set(actor, { seen: model.read(), context: newestContext })
+      if (!this.oneIn(3))
+        this.editors.set(actor, { seen: model.afterWrite(seen), context: newestContext })
     }
   }
 

@@ -1,7 +1,7 @@
 /** Puts of integers, unseen expiries and the order of rules, on each path of a write. */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
-import type { PutOptions } from '../../../src/client/index.ts'
+import { describeConflict, isConflict, type PutOptions } from '../../../src/client/index.ts'
 import { servedWithRulesOf } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -9,7 +9,7 @@ import { RigSdk } from '../rig/rig-sdk.ts'
 const ttlMs = 3_600_000
 const AS_COUNTER = { '': 'counter' } as const
 
-type Value = bigint | string | Record<string, number>
+type Value = bigint | string | Record<string, unknown>
 
 describe('a merged put', () => {
   let cluster: RigCluster
@@ -96,7 +96,122 @@ describe('a merged put', () => {
           assert.deepEqual([entry.value, entry.expiry], [{ a: 1, b: 1 }, expected])
         }
       })
+
+      it(`keeps an expiry that no result has shown through all later saves, ${path}`, async () => {
+        const key = keys[0]!
+        const expiry = 1_800_000_000_000_000
+        const afterMerge = async (theirs: Value) => {
+          const context = await stale(key, { a: 0 }, theirs, [{}, { expiry }])
+          return run(kv.put(key, { a: 0, b: 1 }, { context }))
+        }
+        const afterConflict = async (context: Uint8Array) => {
+          const error = await run(
+            kv.put(key, { a: 2 }, { context }).catch((thrown: unknown) => thrown),
+          )
+          assert(isConflict(error))
+          return error.details.conflicts[0]!.newestContext
+        }
+        const afterPatch = async () => {
+          await run(kv.put(key, { a: 0 }, { expiry }))
+          return (await run(kv.mergePatch(key, { b: 1 }))).stored!.context
+        }
+        const origins: Record<string, () => Promise<Uint8Array>> = {
+          merge: async () => (await afterMerge({ a: 1 })).stored!.context,
+          'merge that stored what it sent': async () => (await afterMerge({ a: 0 })).context!,
+          'save after a patch': async () =>
+            (await run(kv.put(key, { a: 5 }, { context: await afterPatch() }))).context!,
+          'patch and a missed write': async () => {
+            const context = await afterPatch()
+            await run(kv.mergePatch(key, { c: 1 }))
+            return context
+          },
+          'transaction across shards': async () => {
+            const then = [
+              { op: 'put', key, value: { a: 5 }, context: await afterPatch() },
+              { op: 'increment', key: keys[1]!, by: 1 },
+            ] as const
+            const [result] = (await run(kv.transactOnce({ then }, { contexts: true }))).results!
+            assert(result?.kind === 'written')
+            return result.context!
+          },
+          conflict: async () =>
+            afterConflict(await stale(key, { a: 0 }, { a: 1 }, [{}, { expiry }])),
+          'conflict after a patch': async () => {
+            const context = await afterPatch()
+            await run(kv.mergePatch(key, { a: 1 }))
+            return afterConflict(context)
+          },
+        }
+        for (const [origin, contextOf] of Object.entries(origins)) {
+          const context = await contextOf()
+          assert.equal(await run(put(key, { a: 9 }, { context })), expiry, origin)
+          assert.equal((await entryOf(key)).expiry, expiry, origin)
+        }
+        const own = { context: await afterPatch(), expiry: expiry + 1000 }
+        assert.equal(await run(put(key, { a: 9 }, own)), own.expiry)
+
+        const shown = [
+          async () => (await run(kv.put(key, { a: 0 }, { ttlMs }))).context!,
+          async () => (await afterPatch(), (await entryOf(key)).context),
+          async () => afterConflict(await stale(key, { a: 0 }, { a: 1 }, [{ expiry }, { expiry }])),
+        ]
+        for (const contextOf of shown)
+          assert.equal(await run(put(key, { a: 9 }, { context: await contextOf() })), 0)
+      })
+
+      it(`merges arrays by position under the rule of its write, ${path}`, async () => {
+        const key = keys[0]!
+        const merge = { '/hours': 'position' } as const
+        const context = await stale(key, { hours: [0, 0, 0] }, { hours: [8, 8, 0] })
+        for (const hours of [
+          [0, 6, 0],
+          [0, 0, 6, 0],
+        ])
+          await assert.rejects(run(put(key, { hours }, { context, merge })), { code: 'CONFLICT' })
+        await run(put(key, { hours: [0, 0, 6] }, { context, merge }))
+        assert.deepEqual((await entryOf(key)).value, { hours: [8, 8, 6] })
+      })
     }
+
+    it('explains an expired side as expired, and a deleted one as deleted', async () => {
+      const explained = async (key: string, context: Uint8Array, options: PutOptions = {}) => {
+        const error = await run(
+          kv.put(key, { a: 2 }, { ...options, context }).catch((thrown: unknown) => thrown),
+        )
+        const [logged] = (await run(kv.conflicts(key))).conflicts
+        assert(isConflict(error))
+        const conflict = error.details.conflicts[0]!
+        assert.deepEqual([logged!.theirs, logged!.mine], [conflict.theirs, conflict.mine])
+        return describeConflict(conflict)
+      }
+      const context = await stale('ended', { a: 0 }, { a: 1 }, [{}, { ttlMs: 1_000 }])
+      const late = await explained('ended', context, { expiry: 1 })
+      assert.match(late, /mine {4}\(expired\) at 1970-/)
+      await cluster.time.pass(2_000)
+      const expired = await explained('ended', context)
+      assert.match(expired, /theirs {2}\(expired\) at 20.*, written .* by "ada"/)
+      assert.doesNotMatch(late + expired, /deleted/)
+      const before = await stale('removed', { a: 0 }, { a: 1 }, [{}, { ttlMs }])
+      await run(kv.delete('removed'))
+      assert.match(await explained('removed', before), /theirs {2}\(deleted\)/)
+    })
+
+    it("merges offline patches of other days under a collection's rule position", async () => {
+      const merge = { '/hours': 'position', '/notes': 'position', '/notes/*': 'lww' } as const
+      await run(kv.defineCollection('sheets', { prefix: 'sheet:', merge }))
+      await run(kv.put('sheet:1', { hours: [0, 0, 0], notes: ['', ''] }))
+      const session = kv.offlineSession({ wallMicros: () => cluster.time.nowMs * 1000 })
+      await run(session.fetch(kv, ['sheet:1']))
+      const set = (path: string, value: unknown) => [{ op: 'replace', path, value }] as const
+      session.patch('sheet:1', [...set('/hours/2', 6), ...set('/notes/0', 'early')])
+      await cluster.time.pass(2_000)
+      await run(kv.put('sheet:1', { hours: [8, 8, 0], notes: ['later', 'early'] }))
+      await cluster.time.pass(2_000)
+      session.patch('sheet:1', set('/notes/1', 'later'))
+      await run(session.commit(kv))
+      const stored = { hours: [8, 8, 6], notes: ['later', 'later'] }
+      assert.deepEqual((await entryOf('sheet:1')).value, stored)
+    })
 
     it('keeps a TTL from its own transaction, which counts from the commit', async () => {
       const key = keys[0]!
@@ -137,6 +252,15 @@ describe('a merged put', () => {
       await run(kv.put('poll:1', { votes: 1, at: 2 }, { context, merge: { '/*': 'lww' } }))
       assert.deepEqual((await entryOf('poll:1')).value, { votes: 2, at: 2 })
     })
+  })
+
+  it('refuses the rule position at cluster version 15', async () => {
+    await start(15)
+    const merge = { '/hours': 'position' } as const
+    const refusal = { code: 'UNIMPLEMENTED', message: /position requires cluster version 16/ }
+    const context = await stale('sheet', { hours: [0] }, { hours: [8] })
+    await assert.rejects(run(kv.put('sheet', { hours: [0] }, { context, merge })), refusal)
+    await assert.rejects(run(kv.defineCollection('sheets', { prefix: 'sheet:', merge })), refusal)
   })
 
   it('follows the older rules in entries of cluster version 14', async () => {

@@ -9,6 +9,8 @@ export interface Seen {
   readonly count: number
   readonly value: Doc | undefined
   readonly expiresAt: number
+  /** The reader got the value from a result or a conflict, which did not show that expiry. */
+  readonly isExpiryHidden?: boolean
 }
 
 export interface Write {
@@ -61,6 +63,13 @@ export class ReferenceKey {
     }
   }
 
+  /** What a writer that had seen `before` knows from the result of its write, or its conflict. */
+  afterWrite(before: Seen): Seen {
+    const seen = this.read()
+    const wasRead = seen.expiresAt === before.expiresAt && before.isExpiryHidden !== true
+    return { ...seen, isExpiryHidden: this.expires && !wasRead }
+  }
+
   get expires(): boolean {
     return this.read().value !== undefined && this.versions.at(-1)!.expiresAt < Infinity
   }
@@ -71,8 +80,10 @@ export class ReferenceKey {
     const current = this.read().value
     const kept = this.read().expiresAt
     const store = (outcome: Outcome, result: Doc | undefined): Outcome => {
+      const isUnseen =
+        seen?.isExpiryHidden === true || (outcome === 'MERGED' && kept !== seen?.expiresAt)
       const missesExpiry =
-        outcome === 'MERGED' && expiresAt === Infinity && kept !== seen?.expiresAt
+        isUnseen && expiresAt === Infinity && outcome !== 'WON' && current !== undefined
       return this.store(outcome, result, missesExpiry ? kept : expiresAt, this.now, isReplacement)
     }
     if (seen === undefined) return store('APPLIED', value)

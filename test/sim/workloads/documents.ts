@@ -1,8 +1,9 @@
 /**
  * Workload: concurrent edits of documents, by merged puts, patches, `update` and offline sessions.
  * Each edit adds a unique item and 1 to a counter, so every committed edit must be in the document
- * exactly once, and in every version the counter equals the number of items [ONCE, DUR]. The keys
- * change every few seconds, so that writers also race to create them.
+ * exactly once, and in every version the counter equals the number of items [ONCE, DUR]. Puts
+ * also count their item in one slot of an array, which merges by position. The keys change every
+ * few seconds, so that writers also race to create them.
  */
 import assert from 'node:assert/strict'
 import type { Client, OfflineSession } from '../../../src/client/api/client.ts'
@@ -16,13 +17,21 @@ const PAUSE_MS = 200
 /** How long one key is used. */
 const EPOCH_MS = 3_000
 const EMPTY: Cart = { count: 0, items: [] }
-const RULES = { '/count': 'counter', '/editor': 'lww' } as const
+const RULES = {
+  '/count': 'counter',
+  '/editor': 'lww',
+  '/slots': 'position',
+  '/slots/*': 'counter',
+} as const
+const NO_SLOTS = [0, 0, 0]
 
 interface Cart {
   readonly count: number
   /** The id of an item that an offline session added. */
   readonly editor?: number
-  readonly items: readonly { readonly id: number; readonly note: string }[]
+  /** The number of items with each `slot`. */
+  readonly slots?: readonly number[]
+  readonly items: readonly { readonly id: number; readonly note: string; readonly slot?: number }[]
 }
 
 /** A version that a writer knows, from a read or from its own write. */
@@ -65,10 +74,12 @@ export class Documents implements Workload {
     const id = ++this.lastId
     // Ten items make the document long enough for deltas.
     const item = { id, note: `é${id}`.padEnd(200, '.') }
+    const slot = id % NO_SLOTS.length
     const added = (cart: Cart = EMPTY): Cart => ({
       ...cart,
       count: cart.count + 1,
-      items: [...cart.items, item],
+      slots: (cart.slots ?? NO_SLOTS).map((count, at) => count + Number(at === slot)),
+      items: [...cart.items, { ...item, slot }],
     })
     const how = choose(worker.random, ['put', 'put', 'patch', 'update', 'offline'] as const)
     const known = how === 'put' ? await this.baseOf(worker, key) : undefined
@@ -151,12 +162,14 @@ function patchOf(item: Cart['items'][number]) {
 }
 
 /** Also asserts that the version is consistent. */
-function idsOf(key: string, { count, items, editor }: Cart): Set<number> {
+function idsOf(key: string, { count, items, editor, slots = NO_SLOTS }: Cart): Set<number> {
   const ids = new Set(items.map(({ id }) => id))
   assert(editor === undefined || ids.has(editor), `${key}: the editor ${editor} added no item`)
   assert(
     ids.size === items.length && count === ids.size,
     `${key}: count ${count} of ${items.map(({ id }) => id).join()}`,
   )
+  const counted = NO_SLOTS.map((_, at) => items.filter(({ slot }) => slot === at).length)
+  assert.deepEqual(slots, counted, `${key}: the slots are ${slots.join()}`)
   return ids
 }

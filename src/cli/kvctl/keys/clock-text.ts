@@ -143,13 +143,15 @@ function cellsOf(
   return [
     ['', ...actors.map(titleOf), ...(isPruned ? ['pruned up to'] : []), 'value'],
     ...rows.map((row) => {
-      const { truncated, clockDropped } = row.side
+      const { truncated, clockDropped, expiredAt } = row.side
       const entries = actors.map((actor) => entryOf(row, actor))
       return [
         row.name,
         ...entries.map((entry) => time(entry?.counter) + (entry?.mark ?? '')),
         ...(isPruned ? [time(clockDropped)] : []),
-        describeValue(typedValue(displayedValue(row.side)), VALUE_BYTES_MAX, !truncated),
+        expiredAt !== undefined
+          ? '(expired)'
+          : describeValue(typedValue(displayedValue(row.side)), VALUE_BYTES_MAX, !truncated),
       ]
     }),
   ]

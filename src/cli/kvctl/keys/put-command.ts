@@ -43,7 +43,7 @@ export function addPutCommand(program: KvctlCommand): void {
   addOverwriteFlags(command)
     .option(
       '--merge <path=rule>',
-      'how to merge a field of a document: counter, max, lww, atomic, set, list or key:NAME (repeatable); =counter adds up the changes of an integer',
+      'how to merge a field of a document: counter, max, lww, atomic, set, list, position or key:NAME (repeatable); =counter adds up the changes of an integer',
       repeated,
     )
     .option('--if-absent', 'write only if the key does not exist (otherwise exit code 4)')

@@ -129,7 +129,8 @@ function mergedLines({ base, merged }: LoggedConflict): string[] {
   if (merged === undefined) return []
   const value = typedValue(displayedValue(merged))
   const from = typedValue(displayedValue(base))
-  const isPartial = value?.type === 'json' && (merged.truncated || base?.truncated === true)
+  // What a preview lacks would appear as a change.
+  const isPartial = merged.truncated || base?.truncated === true
   const label = '  result  '
   const margin = ' '.repeat(label.length)
   return [
@@ -169,7 +170,7 @@ function conflictData(
 }
 
 function sideData(side: ConflictSide): object {
-  const { timestamp, author, truncated, clock, clockDropped } = side
+  const { timestamp, author, truncated, clock, clockDropped, expiredAt } = side
   const value = displayedValue(side)
   const actors = Object.keys(clock).sort()
   const counters = actors.map((actor) => clock[actor]!)
@@ -178,7 +179,8 @@ function sideData(side: ConflictSide): object {
     time: describeTime(timestamp),
     [side.preview === undefined ? 'value' : 'preview']:
       value === undefined ? null : jsonOfValue(value),
-    deleted: value === undefined,
+    deleted: value === undefined && expiredAt === undefined,
+    ...(expiredAt === undefined ? {} : { expiredAt }),
     author,
     truncated,
     clock,

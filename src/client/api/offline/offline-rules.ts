@@ -1,7 +1,8 @@
 /** Looks up the merge rules and the policy that the cluster will apply to offline edits. */
 import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
+import { NEWER_RULES } from '../../../versions/json/rules.ts'
 import type { Policy } from '../../../versions/version.ts'
-import { decodeRules } from '../options/document-options.ts'
+import { decodeUsableRules } from '../options/document-options.ts'
 import { decodePolicy, type MergeRules } from '../options/options.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
 import { read, type Call } from './offline-fetch.ts'
@@ -12,11 +13,11 @@ import { withCounters } from './offline-patches.ts'
 export function readStoredRules(call: Call, keys: readonly KeyName[]): Promise<MergeRules[]> {
   if (keys.length === 0) return Promise.resolve([])
   const rulesOf = keys.map(({ keyspace, key }) => ({ keyspace, key: keyBytes(key) }))
-  return read(call, { begin: { rulesOf } }, undefined, ({ begin }) => {
+  return read(call, { begin: { rulesOf, knownRules: NEWER_RULES } }, undefined, ({ begin }) => {
     const found = (begin?.rules ?? []).map(({ keyspace, prefix, merge }) => ({
       keyspace: keyspace ?? '',
       prefix: keyOfBytes(prefix ?? new Uint8Array()),
-      rules: decodeRules(merge),
+      rules: decodeUsableRules(merge),
     }))
     return keys.map(
       ({ keyspace, key }) =>

@@ -6,7 +6,7 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import type { DocumentEdit } from '../../../versions/edit.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { parsePatch, PATCH_ENVELOPE } from '../../../versions/json/patch-steps.ts'
-import { parseRules } from '../../../versions/json/rules.ts'
+import { isKnownRule, parseRules } from '../../../versions/json/rules.ts'
 import { documentText, isDocument } from '../../wire/documents.ts'
 import { itemsOf } from '../../wire/iterables.ts'
 import { flagOf, type MergeRule, type MergeRules, type WriteOptions } from './options.ts'
@@ -98,4 +98,13 @@ export function decodeRules(
   rules: readonly wire.MergeRule.$Properties[] | null | undefined,
 ): MergeRules {
   return Object.fromEntries((rules ?? []).map(({ path, rule }) => [path ?? '', rule as MergeRule]))
+}
+
+/** The rules of a collection, to merge with. Under an unknown one, two changes conflict. */
+export function decodeUsableRules(
+  rules: readonly wire.MergeRule.$Properties[] | null | undefined,
+): MergeRules {
+  return decodeRules(
+    rules?.map((each) => (isKnownRule(each.rule ?? '') ? each : { ...each, rule: 'atomic' })),
+  )
 }

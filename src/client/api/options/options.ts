@@ -144,9 +144,11 @@ export interface IncrementOptions extends WriteOptions {
  * - `atomic`: equal values, or a conflict; for fields that must change together.
  * - `set`: arrays; both sides' additions and removals, distinct and sorted.
  * - `list`: arrays; both sides' insertions and deletions, with duplicates.
+ * - `position`: arrays whose length no side has changed; the elements at each index are merged.
  * - `key:NAME`: arrays of objects that the member NAME identifies, in place of `id`.
  */
-export type MergeRule = 'counter' | 'max' | 'lww' | 'atomic' | 'set' | 'list' | `key:${string}`
+export type MergeRule =
+  'counter' | 'max' | 'lww' | 'atomic' | 'set' | 'list' | 'position' | `key:${string}`
 
 /**
  * Merge rules by JSON Pointer, at most 32. In a pointer, `*` matches any member or element. The

@@ -2,11 +2,11 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { keyBytes, timestamp } from '../../../base/ids.ts'
 import { CONTEXT_OF_NOTHING, peekContext } from '../../../versions/context.ts'
-import { parseRules, type PathRule } from '../../../versions/json/rules.ts'
+import { NEWER_RULES, parseRules, type PathRule } from '../../../versions/json/rules.ts'
 import { greatestCounter } from '../../../versions/vector-clock.ts'
 import type { Policy, Version } from '../../../versions/version.ts'
 import { typedValue } from '../../wire/values.ts'
-import { decodeRules } from '../options/document-options.ts'
+import { decodeUsableRules } from '../options/document-options.ts'
 import { decodePolicy, type MergeRules } from '../options/options.ts'
 import { fetchedRow, type FetchedRow, type TransactionContext } from './reservation.ts'
 import type { KeyName } from './wanted-keys.ts'
@@ -52,13 +52,15 @@ export async function readMergeInputs(
   given: Policy | undefined,
 ): Promise<MergeInputs> {
   const readPage = (at: number, limit: number): Promise<Page> => {
-    const request = { history: { keyspace, key: keyBytes(key), at, limit } }
+    const request = {
+      history: { keyspace, key: keyBytes(key), at, limit, knownRules: NEWER_RULES },
+    }
     const invocation = { kind: 'read', request, keyspace, key, completes: true } as const
     return core.invoke(invocation, deadlineMs, signal, ({ history }) => ({
       rows: (history?.rows ?? []).map((row) => fetchedRow({ row })),
       complete: history?.complete === true,
       policy: decodePolicy(history?.policy),
-      merge: decodeRules(history?.merge),
+      merge: decodeUsableRules(history?.merge),
     }))
   }
   const readOlder = (at: number, limit: number): Promise<Page | undefined> =>

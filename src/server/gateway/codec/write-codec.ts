@@ -59,7 +59,8 @@ export function decodePut(
     ifAbsent: request.ifAbsent ?? false,
   }
   if (request.offline) put = withOffline(context, put, request.offline)
-  if (request.merge?.length) put = { ...put, mergeRules: decodeRules(value, request.merge) }
+  if (request.merge?.length)
+    put = { ...put, mergeRules: decodeRules(context, value, request.merge) }
   if (collections !== undefined) put = withStoredRules(put, collections)
   if (request.editTimes) put = { ...put, editTimes: decodeEditTimes(put, request.editTimes) }
   if (request.deletedAt || request.examinedAt) put = withOfflineTimes(put, request)

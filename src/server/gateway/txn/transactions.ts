@@ -70,7 +70,7 @@ export class GatewayTransactions {
       isValidatedLater: true,
     })
     const clusterVersion = this.context.cluster.view.clusterVersion.number
-    const rules = body.rulesOf?.length ? storedRulesOf(this.context.cluster, body.rulesOf) : null
+    const rules = body.rulesOf?.length ? storedRulesOf(this.context.cluster, body) : null
     const respond = (at = clock.now()): void =>
       from.respond(request.id, { begin: { timestamp: at, clusterVersion, rules } })
     if (body.behindCommits !== true || !commitBacklog.isQueueing) {

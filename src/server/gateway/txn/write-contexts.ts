@@ -7,6 +7,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { TransactOutcome } from '../codec/transaction-codec.ts'
 import type { Written } from '../codec/write-codec.ts'
+import { contextForWriter } from '../../../shard/evaluation/kept-expiry.ts'
 import { revealsVersion } from '../../../shard/evaluation/operations.ts'
 import type { TransactOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
@@ -45,7 +46,10 @@ export function addContexts(
     const locations = [{ keyspace, token: context.tokenOf(keyspace, key) }]
     findWrittenVersion(context, { key, locations, at: outcome.timestamp, deadlineMs }, (found) => {
       const row = found instanceof RingKvError ? undefined : found?.row
-      results[i] = context.visibleTo(from, write, { ...result, context: row?.context })
+      results[i] = context.visibleTo(from, write, {
+        ...result,
+        context: row && contextForWriter(write, row),
+      })
       finishOne()
     })
   })

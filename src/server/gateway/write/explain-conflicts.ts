@@ -13,6 +13,7 @@ import { isConditional } from '../../../shard/evaluation/operation-costs.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import { conflictRejection } from '../../../shard/evaluation/conflict-rejection.ts'
 import type { RejectedWrite } from '../../../txn/types.ts'
+import { peekContext, withHiddenExpiry } from '../../../versions/context.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { withContext } from '../shared/row-contexts.ts'
 import { qualifiedKey } from '../shared/shard-fragments.ts'
@@ -49,7 +50,10 @@ export function explainConflicts(
     [qualifiedKey(write.keyspace, write.key), write] as const
   const byKey = new Map(writes.filter(isConditional).map(entryOf))
   const finish = (conflicts: readonly RejectedWrite[]): void => {
-    done(conflicts.length > 0 ? errorOfRejection(conflictRejection(conflicts)) : error)
+    const marked = conflicts.map((each) =>
+      withNewestFor(byKey.get(qualifiedKey(each.keyspace, each.key))!, each),
+    )
+    done(marked.length > 0 ? errorOfRejection(conflictRejection(marked)) : error)
   }
   const { conflicts: reported } = (error.details ?? {}) as { conflicts?: readonly RejectedWrite[] }
   if (reported !== undefined) {
@@ -75,6 +79,16 @@ export function explainConflicts(
       if (--pending === 0) finish(found.filter((conflict) => conflict !== undefined))
     })
   })
+}
+
+/** A put that continues from `newest` must keep an expiry that its writer has not read. */
+function withNewestFor(write: WriteOperation, rejected: RejectedWrite): RejectedWrite {
+  const { keyspace, key, conflict, newest } = rejected
+  const { base, theirs } = conflict
+  if (theirs?.value === undefined || theirs.expiry === undefined) return rejected
+  const wasHidden = 'context' in write && peekContext(write.context)?.hidesExpiry === true
+  if (base?.expiry === theirs.expiry && !wasHidden) return rejected
+  return { ...rejected, newest: withHiddenExpiry(keyspace, key, newest) }
 }
 
 function lookUpConflict(

@@ -22,6 +22,7 @@ import { awaitPopMemory } from '../lists/pop-memory.ts'
 import { recallPop } from '../lists/recall-pop.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
 import { errorOfRejection, type ResultOf } from '../../common/routing/replies.ts'
+import { contextForWriter } from '../../../shard/evaluation/kept-expiry.ts'
 import { explainConflicts } from './explain-conflicts.ts'
 import { idReused, isOtherRequest } from '../shared/request-hash.ts'
 import { findEarlierAttempt, findWrittenVersion } from '../shared/earlier-attempt.ts'
@@ -289,7 +290,8 @@ class WriteRequest {
       // If that version has been garbage collected, the response has no value.
       const row = found instanceof RingKvError ? undefined : found?.row
       const value = hasValue ? row?.value : undefined
-      this.finish({ ...withoutValue, value, context: hasContext ? row?.context : undefined })
+      const context = hasContext && row ? contextForWriter(write, row) : undefined
+      this.finish({ ...withoutValue, value, context })
     })
   }
 }

@@ -13,6 +13,7 @@ import {
   type Definition,
 } from '../../../placement/state/collections.ts'
 import type { Keyspace } from '../../../placement/state/keyspaces.ts'
+import { requireRules } from '../../../versions/json/rules.ts'
 import type { Node } from '../../node/node.ts'
 import { authorizerOf, describeCollections, visibleTo } from './collection-info.ts'
 import { definitionWarnings, refuseMistakes } from './definition-mistakes.ts'
@@ -45,7 +46,7 @@ export class Collections {
   ): Promise<wire.DefineCollectionResponse.$Properties> {
     const { node } = this
     const name = request.keyspace || DEFAULT_KEYSPACE_NAME
-    const definition = { ...decodeDefinition(request), replaceMerge: request.replaceMerge }
+    const definition = { ...decodeDefinition(node, request), replaceMerge: request.replaceMerge }
     const mayAlter = authorizerOf(node, request)?.administers(name) ?? true
     const known = node.cluster.view.keyspaceNamed(name)
     // Placement reports an invalid definition.
@@ -157,8 +158,11 @@ function resultOf(reply: PlacementReply): Defined {
   return reply
 }
 
-/** @throws RingKvError INVALID_ARGUMENT */
-export function decodeDefinition(request: wire.CollectionDefinition.$Properties): Definition {
+/** @throws RingKvError INVALID_ARGUMENT, UNIMPLEMENTED */
+export function decodeDefinition(
+  node: Node,
+  request: wire.CollectionDefinition.$Properties,
+): Definition {
   const { name, prefix, merge, indexes, superseded } = request
   const definition = {
     name: name ?? '',
@@ -169,5 +173,6 @@ export function decodeDefinition(request: wire.CollectionDefinition.$Properties)
   }
   const problem = definitionProblem(definition)
   if (problem !== undefined) throw invalid(problem)
+  requireRules(node.cluster.view, definition.merge ?? [])
   return definition
 }

@@ -94,7 +94,7 @@ function hiddenRule({ path, rule }: StoredRule, all: readonly StoredRule[]): str
   for (let length = 1; length < steps.length; length++) {
     const outer = steps.slice(0, length).join('/')
     const first = all.find((each) => coversPointer(each.path, outer))
-    if (first === undefined || first.rule === rule || first.rule.startsWith('key:')) continue
+    if (first === undefined || first.rule === rule || /^(key:|position$)/.test(first.rule)) continue
     return (
       `the merge rule for ${describePointer(path)} never applies, because the rule for ` +
       `${describePointer(first.path)} does not look inside its value: remove one of them`

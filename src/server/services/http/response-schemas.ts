@@ -115,13 +115,14 @@ export const side = z
     timestamp,
     value: value.optional(),
     preview: value.optional(),
+    expiredAt: timestamp.optional(),
     author: z.string().optional(),
     clock,
     clockDropped,
     truncated: z.boolean(),
   })
   .describe(
-    'A truncated side has a `preview` of up to 4 KiB in place of `value`. A deletion has neither.',
+    'A truncated side has a `preview` of up to 4 KiB in place of `value`. A deletion has neither, and nor has an expired value, which has `expiredAt`.',
   )
 
 const field = rawJson('The JSON of the field, if it is present.').optional()

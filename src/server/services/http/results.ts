@@ -121,6 +121,7 @@ function sideOf(side: wire.ConflictSide.$Properties | null | undefined): Conflic
     timestamp: side.timestamp ?? 0,
     value: jsonOfValue(side.value),
     preview: jsonOfValue(side.preview),
+    expiredAt: side.expiredAt || undefined,
     author: side.author || undefined,
     ...clockOf(side.clock ?? {}),
     truncated: side.truncated === true,

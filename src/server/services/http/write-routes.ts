@@ -7,7 +7,7 @@ import { keyOfBytes } from '../../../base/ids.ts'
 import type { Sliced } from '../../../base/sliced.ts'
 import { patchField } from '../../../net/wire/patch-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
-import { decodeContext, peekContext } from '../../../versions/context.ts'
+import { decodeContext, peekContext, withHiddenExpiry } from '../../../versions/context.ts'
 import { JsonReader } from '../../../versions/json/reader.ts'
 import { JSON_PATCH_TYPE, MERGE_PATCH_TYPE, NOTATION_TYPE, valueOfBody } from './media-types.ts'
 import { jsonOfValue, opaqueText } from './notation.ts'
@@ -152,7 +152,12 @@ function readVersion(
   return exchange
     .ask('get', { keyspace, key, at: timestamp }, ({ get }) => {
       const row = get!.row!
-      const context = opaqueText(row.context)
+      const id = exchange.options.cluster.keyspace(keyspace)?.id
+      // The response does not show the expiry.
+      const isHidden = Boolean(row.expiry) && id !== undefined
+      const context = opaqueText(
+        isHidden ? withHiddenExpiry(id, keyOfBytes(key), row.context!) : row.context,
+      )
       return context === undefined ? undefined : { value: jsonOfValue(row.value), context }
     })
     .catch(() => undefined)
