@@ -237,7 +237,10 @@ class DocumentMerge {
     const elements: string[] = []
     for (let at = 0; at < count && this.budget.steps >= 0; at++) {
       const was = isCreated ? undefined : base.node(at)
-      elements.push(this.child(at, [was, theirs.node(at), mine.node(at)]) ?? '')
+      const [their, my] = [theirs.node(at), mine.node(at)]
+      // Most elements are unchanged.
+      const isKept = was?.text === my.text && their.text === my.text
+      elements.push(isKept ? my.text : (this.child(at, [was, their, my]) ?? ''))
     }
     return arrayText(elements)
   }
