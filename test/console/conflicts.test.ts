@@ -136,7 +136,8 @@ describe('console: a conflict', () => {
     await cluster.time.pass(1000)
     await write('b', 'auto')
     const { theirs } = await agreed('brief')
-    assert.deepEqual([theirs.origin, theirs.type], ['(expired)', null])
+    assert.match(theirs.origin, /^\(expired\) at \S+, written \S+ by "ada"$/)
+    assert.equal(theirs.type, null)
   })
 
   it('marks no changes against a side of which the log has only a preview', async () => {
