@@ -303,7 +303,8 @@ function optionalField<Parsed>(
   options: RowOptions,
 ): Parsed | undefined {
   const { valueColumn = 'value' } = options
-  const advice = `--ignore-column ${field} ignores it in every row`
+  const effect = field === 'keyspace' ? '' : ', which stores every row for good'
+  const advice = `--ignore-column ${field} ignores it in every row${effect}`
   const read = <Result>(get: () => Result): Result => {
     try {
       return get()

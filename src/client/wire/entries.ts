@@ -101,18 +101,36 @@ export function copyEntry(entry: Entry): Entry {
   return { ...entry, value: copyValue(entry.value), context: entry.context.slice() }
 }
 
+/** The `keyBytes` of the rows that were read without values. A spread copy of a row has the same. */
+const keysWithoutValues = new WeakSet<Uint8Array>()
+
 /** Decodes a scan row. A row without a value (keys only) gets an empty string. */
 export function decodeKeyedRow(row: WireRow): KeyedEntry {
   const key = row.key ?? new Uint8Array()
+  const keyBytes = new Uint8Array(key)
+  const value = decodeValue(row.value)
+  if (value === undefined) keysWithoutValues.add(keyBytes)
   return {
     key: keyString(keyOfBytes(key)),
-    keyBytes: new Uint8Array(key),
-    value: decodeValue(row.value) ?? '',
+    keyBytes,
+    value: value ?? '',
     context: new Uint8Array(row.context ?? []),
     timestamp: row.timestamp ?? 0,
     author: row.author ?? '',
     expiry: row.expiry ?? 0,
   }
+}
+
+/** The row as a read with `keysOnly` returns it. */
+export function withoutValue(row: KeyedEntry): KeyedEntry {
+  const keyBytes = row.keyBytes.slice()
+  keysWithoutValues.add(keyBytes)
+  return { ...row, keyBytes, value: '' }
+}
+
+/** Whether `value` is the empty string that stands for a value that was not read. */
+export function isPlaceholder(keyBytes: Uint8Array, value: unknown): boolean {
+  return value === '' && keysWithoutValues.has(keyBytes)
 }
 
 export function decodeWritten(written: WireWritten): WriteResult {

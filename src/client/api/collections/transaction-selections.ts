@@ -29,7 +29,7 @@ import {
 import { withinBoundType } from '../../../versions/indexes/bound-types.ts'
 import { QueryFilter } from '../../../versions/indexes/index-query.ts'
 import type { IndexQuery } from '../../../versions/indexes/types.ts'
-import type { KeyedEntry } from '../../wire/entries.ts'
+import { withoutValue, type KeyedEntry } from '../../wire/entries.ts'
 import { toKey } from '../../wire/keys.ts'
 import { redefinedError } from '../admin/collections.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -100,9 +100,7 @@ export class TransactionSelections implements SelectionClient {
     const { stored, own, query, scope, positionOf, ...page } = matches
     const all = [...stored, ...own].map((row) => ({ row, position: positionOf(row)! }))
     all.sort((a, b) => (a.position < b.position === request.reverse ? 1 : -1))
-    const rows = all
-      .slice(0, limit)
-      .map(({ row }) => (request.keysOnly ? { ...row, value: '' } : row))
+    const rows = all.slice(0, limit).map(({ row }) => (request.keysOnly ? withoutValue(row) : row))
     if (all.length <= limit) return { ...page, rows, cursor: undefined }
     const [last, next] = [all[limit - 1]!.position, all[limit]!.position]
     const key = isLong(query, last) ? shortened(last, next) : last

@@ -3,19 +3,23 @@ import { types } from 'node:util'
 import { invalid } from '../../../base/errors.ts'
 import { keyOfBytes, keyString, keyText } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
+import { isPlaceholder } from '../../wire/entries.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 
 /** What the result of a `get`, a row of a scan or a collection, and a change add to a put. */
 const READ_ONLY = { keyBytes: 1, timestamp: 1, author: 1, id: 1, type: 1, token: 1 }
 
-interface Put extends Partial<Record<keyof typeof READ_ONLY | 'expiry' | 'ttlMs', unknown>> {
+interface Put extends Partial<
+  Record<keyof typeof READ_ONLY | 'value' | 'expiry' | 'ttlMs', unknown>
+> {
   readonly key: KeyInput
 }
 
 /**
  * The put for a row: its exact key, its context, and its expiry unless `ttlMs` replaces that. Other
  * objects are returned as they are, so that a `timestamp` meant as a condition is still refused.
- * @throws RingKvError INVALID_ARGUMENT if `key` and `keyBytes` are different keys
+ * @throws RingKvError INVALID_ARGUMENT if `key` and `keyBytes` are different keys, or the
+ *   row lacks its value
  */
 export function putOfRow<Given extends Put>(given: Given): Given {
   const { keyBytes, timestamp, author } = given
@@ -24,6 +28,11 @@ export function putOfRow<Given extends Put>(given: Given): Given {
     Object.entries(given).filter(([name]) => !Object.hasOwn(READ_ONLY, name)),
   )
   if (keyBytes !== undefined) put.key = exactKey(given.key, keyBytes)
+  if (isPlaceholder(put.key as Uint8Array, given.value)) {
+    throw invalid(
+      'the row was read with keysOnly, so it would erase the value: read the values, or to store an empty string, omit keyBytes',
+    )
+  }
   if (given.ttlMs !== undefined && typeof given.expiry === 'number') put.expiry = undefined
   return put as unknown as Given
 }

@@ -347,6 +347,22 @@ describe('client: a row as a put', () => {
     await run(changes.return())
   })
 
+  it('is refused if it was read without its value, and has no new one', async () => {
+    const prefix = `{${newKey()}}`
+    await run(kv.batchPut(['full', ''].map((value) => ({ key: prefix + value, value }))))
+    const options = { prefix, keysOnly: true }
+    const keys = await run(Array.fromAsync(kv.scan(options)))
+    const puts = keys.map((row) => ({ ...row, ttlMs: 60_000 }))
+    const refusal = { ...INVALID, message: /keysOnly/ }
+    await assert.rejects(run(kv.batchPut(puts)), refusal)
+    await assert.rejects(run(kv.transactOnce({ then: [{ op: 'put', ...puts[1]! }] })), refusal)
+    await run(kv.batchPut(await rowsOf(prefix)))
+    const values = async () => (await rowsOf(prefix)).map(({ value }) => value)
+    assert.deepEqual(await values(), ['', 'full'])
+    await run(kv.batchPut(keys.map((row) => ({ ...row, value: 'new' }))))
+    assert.deepEqual(await values(), ['new', 'new'])
+  })
+
   it('is refused if its key was changed, like a timestamp without a row', async () => {
     const prefix = newKey()
     await run(kv.put(prefix, 1))
