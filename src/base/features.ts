@@ -9,6 +9,8 @@ import { RELEASE, softwareOf } from './release.ts'
 export const FEATURES = {
   /** The merge rule `position`, in writes and in collections. */
   positionRule: 16,
+  /** An offline write has the author and the expiry of its base. */
+  offlineBaseVersion: 16,
 }
 
 type Feature = keyof typeof FEATURES

@@ -177,6 +177,11 @@ export type {
   RedoOptions,
 } from './api/offline/offline-session.ts'
 export {
+  UNKNOWN_BASE,
+  type OfflineAnswer,
+  type OfflineConflict,
+} from './api/offline/offline-resolve.ts'
+export {
   isRedoFailed,
   type OfflineKey,
   type ReceiptExpiredDetails,

@@ -170,7 +170,14 @@ function editOf(given: WriteInput, offline: OfflineWrite): Edit {
   const context = usableContext(given)
   const base = offline.baseSplice && applySplice(offline.baseSplice, value)
   const isHeadTheBase = isBase(head?.value, base, offline)
-  const keepExpiry = incoming.keepExpiry === true && offline.start === 'same'
+  // A put without an expiry removes only the one that its writer has read.
+  const readExpiry = offline.read?.expiry ?? 0
+  const missesExpiry =
+    incoming.expiry === 0 &&
+    readExpiry > 0 &&
+    head?.value !== undefined &&
+    head.expiry !== readExpiry
+  const keepExpiry = (incoming.keepExpiry === true || missesExpiry) && offline.start === 'same'
   // Under `lww` a put replaces the stored value as a whole, with its expiry.
   const isWhole = given.policy === 'lww' && !offline.relative && !isHeadTheBase
   const inherits = keepExpiry && !isWhole && head?.value !== undefined
@@ -269,14 +276,13 @@ function explain(edit: Edit, reason: ConflictReason): ConflictExplanation {
   }
 }
 
-/** Only a base that its writer has committed has a known author. */
 function baseSideOf({ input, offline, context, base }: Edit): ConflictSide | undefined {
   if (base === undefined) return undefined
   return {
     timestamp: timestamp(offline.ownAt || (context?.timestamp ?? 0)),
     clock: context?.clock ?? EMPTY_CLOCK,
     value: base,
-    author: offline.ownAt > 0 ? input.incoming.author : '',
+    author: offline.ownAt > 0 ? input.incoming.author : (offline.read?.author ?? ''),
     ...(offline.baseDigest && { truncated: true }),
   }
 }

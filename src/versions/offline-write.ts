@@ -30,6 +30,8 @@ export interface OfflineWrite extends OfflineBase {
   readonly ownAt: number
   /** The value of the base had been created by this time; 0 = by that of the context. */
   readonly createdBy: number
+  /** What the writer has read of the base's version. Needs evaluation version 12. */
+  readonly read?: { readonly author: string; readonly expiry: number }
   /** Steps of the kind `test`, which must hold for the stored document. */
   readonly tests: readonly PatchStep[]
 }

@@ -142,6 +142,7 @@ const baseDigest = fc.uint8Array({ minLength: 8, maxLength: 8 }).map((bytes) => 
 const offline = fc.oneof(
   plain(offlineFields),
   plain({ ...offlineFields, baseSplice }),
+  plain({ ...offlineFields, baseSplice, read: plain({ author: fc.string(), expiry: aTimestamp }) }),
   plain({
     ...offlineFields,
     baseSplice,

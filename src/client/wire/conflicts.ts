@@ -179,7 +179,7 @@ function decodeDetail({ cause, overlap }: wire.Conflict.$Properties): ConflictDe
   return { kind: 'unknown', cause: cause as UnknownCause }
 }
 
-function decodeField(field: wire.ConflictField.$Properties): ConflictField {
+export function decodeField(field: wire.ConflictField.$Properties): ConflictField {
   const texts = field.preview ?? field
   const [base, theirs, mine] = [texts.base, texts.theirs, texts.mine].map((text) =>
     text ? dataOf(text) : undefined,

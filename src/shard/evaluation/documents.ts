@@ -33,6 +33,7 @@ export function evaluationOf(
   operations: readonly TransactOperation[],
   compares: readonly Compare[] = [],
 ): number {
+  if (operations.some((operation) => 'offline' in operation && operation.offline.read)) return 12
   if (operations.some((operation) => 'offline' in operation)) return 11
   if (operations.some((operation) => 'deletedAt' in operation || 'examinedAt' in operation))
     return 9

@@ -10,15 +10,17 @@ const RELATIVE = 1
 const HAS_SPLICE = 2
 const HAS_DIGEST = 4
 const HAS_ADDED = 8
-const FLAGS_ALL = 15
+const HAS_READ = 16
+const FLAGS_ALL = 31
 
 export function writeOffline(writer: ByteWriter, offline: OfflineWrite): void {
-  const { edits, baseSplice: splice, baseDigest: digest, added } = offline
+  const { edits, baseSplice: splice, baseDigest: digest, added, read } = offline
   writer.u8(
     (offline.relative ? RELATIVE : 0) |
       (splice ? HAS_SPLICE : 0) |
       (digest ? HAS_DIGEST : 0) |
-      (added ? HAS_ADDED : 0),
+      (added ? HAS_ADDED : 0) |
+      (read ? HAS_READ : 0),
   )
   writer.u8(OFFLINE_STARTS.indexOf(offline.start))
   writer.varint(offline.date).varint(offline.since).varint(offline.ownAt).varint(offline.createdBy)
@@ -30,6 +32,7 @@ export function writeOffline(writer: ByteWriter, offline: OfflineWrite): void {
     writer.bytes(splice.header).varint(splice.keepStart).bytes(splice.middle).varint(splice.keepEnd)
   if (digest) writer.raw(digest)
   if (added) writer.varint(added.prepended).varint(added.appended)
+  if (read) writer.utf8(read.author).varint(read.expiry)
 }
 
 /** @throws MalformedBytes */
@@ -52,6 +55,7 @@ export function readOffline(reader: ByteReader): OfflineWrite {
     ...((flags & HAS_ADDED) !== 0 && {
       added: { prepended: reader.varint(), appended: reader.varint() },
     }),
+    ...((flags & HAS_READ) !== 0 && { read: { author: reader.utf8(), expiry: reader.varint() } }),
   }
 }
 

@@ -67,6 +67,8 @@ class DocumentMerge {
   /** The number of conflicting fields, and of the counters among them that overflow. */
   count = 0
   overflows = 0
+  /** The number of fields that `mineWins`. */
+  private wins = 0
   private readonly path: (string | number)[] = []
   /** The same path, with the ids of elements in place of their indexes. */
   private readonly location: LocationStep[] = []
@@ -99,10 +101,24 @@ class DocumentMerge {
     }
     if (this.isUnchanged(base, theirs)) return this.changedBack(sides) ?? mine?.text
     if ((theirs === undefined && mine === undefined) || this.budget.steps < 0) return undefined
+    const { wins } = this
     const text = theirs && mine && this.changedByBoth([base, theirs, mine])
-    if (text === undefined && this.rules.mineWinsFields === true) return mine?.text
+    // Two elements that were added under one id may be different things, so neither wins.
+    if (base === undefined && typeof this.path.at(-1) === 'number' && this.wins > wins)
+      this.conflict(sides)
+    if (text === undefined && this.mineWins(sides)) {
+      this.wins++
+      return mine?.text
+    }
     if (text === undefined) this.conflict(sides)
     return text
+  }
+
+  /** In a redo, `mine` wins a scalar, unless a rule is meant to decide it or it has lines. */
+  private mineWins([base, theirs]: Sides<Field>): boolean {
+    if (this.rules.mineWinsFields !== true || this.rule() !== undefined) return false
+    const hasLines = this.rules.text && theirs?.text.includes('\\n') === true
+    return !hasLines && [base, theirs].every((side) => (side?.height ?? 0) === 0)
   }
 
   private isUnchanged(base: Field, side: Field): boolean {
@@ -320,13 +336,7 @@ class DocumentMerge {
         if (mayBeTwo && texts.get(id) === fields[2]!.text) return undefined
       }
     }
-    if (this.rules.mineWinsFields !== true) return mergedArray(children[0], order, texts)
-    // An element that only the other side has removed stays if this side has changed it.
-    const kept = Array.from(order)
-    sequences[2].forEach((id, at) => {
-      if (id < baseCount && positions[1][id] === ABSENT && texts.get(id)) kept.splice(at, 0, id)
-    })
-    return mergedArray(children[0], Int32Array.from(kept), texts)
+    return mergedArray(children[0], order, texts)
   }
 
   private lines(base: JsonNode, theirs: JsonNode, mine: JsonNode): string | undefined {

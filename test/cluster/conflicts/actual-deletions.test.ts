@@ -133,9 +133,9 @@ describe('at the newest cluster version', () => {
     session.put(key, { owner: 'bob' }, { ttlMs })
     await cluster.time.pass(2 * ttlMs)
     session.put(key, { owner: 'eve' })
-    await run(home.mergePatch(key, { seen: true }))
+    await run(home.put(key, 'free'))
     await run(session.redo(phone, [key]))
-    await run(home.mergePatch(key, { admin: true }))
+    await run(home.put(key, { admin: true }))
     assert.equal(await outcomeOf(session.commit(phone)), 'INCOMPATIBLE')
   })
 

@@ -33,12 +33,10 @@ interface Edit {
   /** When it was made, which also identifies it. */
   readonly at: number
   readonly put?: Doc | undefined
-  readonly add?: number
+  readonly add?: number | undefined
   readonly followsExpiry: boolean
   /** A put that was redone keeps the expiry of the stored value. */
   readonly keepsTtl?: boolean
-  /** That of the deleted document which a put restores. */
-  readonly expiresAt?: number
 }
 
 type Local = Pick<Seen, 'value' | 'expiresAt'>
@@ -48,6 +46,8 @@ interface Device {
   readonly saved: string
   readonly seen: Seen
   readonly edits: readonly Edit[]
+  /** It has the expiry of `seen` from a redo, and not from a fetch. */
+  readonly isTtlUnseen?: boolean
 }
 
 let cluster: RigCluster
@@ -160,7 +160,9 @@ class History {
       const put = this.deletes && this.oneIn(4) ? undefined : this.changed(local)
       if (put === undefined) session.delete(key)
       else session.put(key, put, { merge })
-      edit = { ...edit, put }
+      const keepsTtl =
+        device.isTtlUnseen && put && local && before.expiresAt === device.seen.expiresAt
+      edit = { ...edit, put, keepsTtl: keepsTtl === true }
     } else {
       const add = this.random.integer(-5, 5)
       session.patch(key, [{ op: 'increment', path: '/n', value: add }], { merge })
@@ -183,46 +185,15 @@ class History {
       .catch((error: unknown) => (error as { code: string }).code)
     const seen = model.read()
     const { base, edits: open } = this.unstored(device)
-    const edits: Edit[] = []
-    const isUnchanged = isSame(base.value, seen.value) && base.expiresAt === seen.expiresAt
-    const needsDocument = (edit: Edit | undefined, value: Doc = {}): boolean =>
-      edit?.add !== undefined && !edit.followsExpiry && (value.t ?? value.x) !== undefined
-    // The patches of a document that is gone end with its TTL, unless a put or delete follows.
-    const keepsTtl =
-      open.every((edit) => 'add' in edit) && !seen.value && needsDocument(open[0], base.value)
-    const end = open.findIndex(
-      (edit) => edit.followsExpiry || (edit.add === undefined && edit.expiresAt === undefined),
-    )
-    const expiresAt = open[0]?.expiresAt ?? (keepsTtl ? base.expiresAt : Infinity)
-    const hasEnded = expiresAt <= model.now && (end < 0 || open[end]!.followsExpiry)
-    const fails = hasEnded && end < 0 && keepsTtl
-    assert.equal(failure, fails ? 'PATCH_FAILED' : undefined)
-    if (fails) {
+    const edits = redone(base, open, seen)
+    assert.equal(failure, edits === undefined ? 'CONFLICT' : undefined)
+    if (edits === undefined) {
       this.devices.delete(actor)
       return
     }
-    for (const [at, edit] of open.entries()) {
-      if (hasEnded && (end < 0 || at < end)) continue
-      const [before, theirs] = [localOf(base, open.slice(0, at)), localOf(seen, edits).value]
-      const isNew =
-        startOf(base, open.slice(0, at + 1)) !== 'same' || open.slice(0, at).some(isDelete)
-      const again = { ...edit, followsExpiry: false }
-      if (edit.put && edit.followsExpiry) edits.push({ at: edit.at, followsExpiry: false })
-      if (!theirs && needsDocument(edit, before.value)) {
-        const { value: put, expiresAt } = localOf(before, [edit])
-        edits.push({ at: edit.at, followsExpiry: false, put, ...(keepsTtl && { expiresAt }) })
-      } else if (isUnchanged || !edit.put || !theirs || isNew) edits.push(again)
-      else {
-        const put = mergeDocs(before.value ?? {}, theirs, edit.put, true)
-        edits.push({
-          ...again,
-          put,
-          keepsTtl: edit.keepsTtl === true || before.expiresAt === Infinity,
-        })
-      }
-    }
     assert.deepEqual(session.get(key), localOf(seen, edits).value)
-    this.devices.set(actor, { saved: session.export(), seen, edits })
+    const isTtlUnseen = device.isTtlUnseen === true || seen.expiresAt !== base.expiresAt
+    this.devices.set(actor, { saved: session.export(), seen, edits, isTtlUnseen })
   }
 
   /** The edits that no commit has stored, and what they start from. */
@@ -256,7 +227,7 @@ class History {
       base,
       createdBy,
       start: startOf(base, edits),
-      isPatch: edits.every((edit) => 'add' in edit),
+      isPatch: edits.every((edit) => edit.add !== undefined),
     })
     this.check('offline', outcome, expected)
     if (outcome !== 'CONFLICT') for (const { at } of edits) this.stored.set(at, count + 1)
@@ -291,11 +262,41 @@ function isDelete(edit: Edit): boolean {
   return edit.put === undefined && edit.add === undefined
 }
 
+/** The edits on top of `seen`; undefined if they would lose a change of others, or undo a deletion. */
+function redone(base: Local, open: readonly Edit[], seen: Local): Edit[] | undefined {
+  const isBase = isSame(base.value, seen.value)
+  if (isBase && base.expiresAt === seen.expiresAt && startOf(base, open) !== 'expired')
+    return [...open]
+  const replacing = open.find((edit) => isDelete(edit) || edit.followsExpiry)
+  if (replacing && seen.value && (replacing.followsExpiry || !isBase)) return undefined
+  const edits: Edit[] = []
+  for (const [at, edit] of open.entries()) {
+    const [before, theirs] = [localOf(base, open.slice(0, at)), localOf(seen, edits)]
+    const again = { ...edit, followsExpiry: false }
+    if (edit.put && edit.followsExpiry) edits.push({ at: edit.at, followsExpiry: false })
+    const isRecord = (before.value?.t ?? before.value?.x) !== undefined
+    const isReplayed = edit.add === undefined ? !edit.put : theirs.value !== undefined || !isRecord
+    if (isReplayed) edits.push(again)
+    else if (replacing) edits.push({ ...again, add: undefined, put: localOf(before, [edit]).value })
+    else if (!theirs.value && before.value) return undefined
+    else {
+      const put = mergeDocs(before.value ?? {}, theirs.value ?? {}, edit.put!, true)
+      if (put === undefined) return undefined
+      const keepsTtl =
+        edit.keepsTtl === true ||
+        before.expiresAt === Infinity ||
+        theirs.expiresAt !== before.expiresAt
+      edits.push({ ...again, put, keepsTtl })
+    }
+  }
+  return edits
+}
+
 function localOf(base: Local, edits: readonly Edit[]): Local {
   return edits.reduce(
-    ({ value, expiresAt }, { put, add, keepsTtl, expiresAt: own = Infinity }) => {
+    ({ value, expiresAt }, { put, add, keepsTtl }) => {
       if (add !== undefined) return { value: { ...value, n: (value?.n ?? 0) + add }, expiresAt }
-      return { value: put, expiresAt: keepsTtl ? expiresAt : own }
+      return { value: put, expiresAt: keepsTtl ? expiresAt : Infinity }
     },
     { value: base.value, expiresAt: base.value ? base.expiresAt : Infinity },
   )

@@ -205,15 +205,12 @@ describe('the expiry after an offline edit', () => {
     assert.equal(await expiryNow(), expected)
   })
 
-  it('is that of a put only if the put has changed it', async () => {
-    for (const [fetched, put, expires] of [
-      [never, never, 'theirs'],
-      [late, never, 'never'],
-    ] as const) {
+  it('is that of another writer after a put without one', async () => {
+    for (const fetched of [never, late]) {
       for (const redoes of [false, true]) {
-        const session = await editing(['a'], (edits) => edits.put(key, ['a', 'b'], put), fetched)
+        const session = await editing(['a'], (edits) => edits.put(key, ['a', 'b']), fetched)
         await run(home.put(key, ['c', 'a'], soon))
-        const expected = expires === 'theirs' ? await expiryNow() : 0
+        const expected = await expiryNow()
         if (redoes) await run(session.redo(till, [key]))
         await run(session.commit(till))
         assert.deepEqual([await stored(), await expiryNow()], [['c', 'a', 'b'], expected])

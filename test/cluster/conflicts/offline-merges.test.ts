@@ -45,7 +45,7 @@ describe('an offline put that is redone', () => {
     [
       'elements with ids',
       { items: [item(1, 'x'), item(2, 'x'), item(3, 'x')] },
-      { items: [item(1, 't'), item(3, 't')] },
+      { items: [item(1, 't'), item(2, 'x'), item(3, 't')] },
       { items: [item(1, 'm'), item(2, 'm'), item(3, 'x')] },
       { items: [item(1, 'm'), item(2, 'm'), item(3, 't')] },
     ],
@@ -57,24 +57,9 @@ describe('an offline put that is redone', () => {
       { a: 'm', n: 12 },
       { merge: { '/n': 'counter' } },
     ],
-    ['a list', ['a', 'b', 'c'], ['t', 'b', 'c', 'u'], ['m', 'b', 'c'], ['m', 'b', 'c', 'u']],
-    ['lines', 'a\nb\nc\nd', 't\nb\nc\nu', 'm\nb\nc\nd', 'm\nb\nc\nu', { onConflict: 'text' }],
-    ['the end of a list', ['a', 'b'], ['a', 't', 'u'], ['a', 'm'], ['a', 'm', 'u']],
-    ['neighbors in a list', ['a', 'b', 'c'], ['t', 'u', 'c'], ['m', 'b', 'c'], ['m', 'u', 'c']],
-    ['a queue', ['a', 'b'], ['t', 'u'], ['b'], ['t', 'u']],
-    ['equal elements', ['a', 'a', 'b'], ['a', 'b', 't'], ['a', 'b'], ['a', 'b', 't']],
-    [
-      'a moved element',
-      ['a', 'b', 'c'],
-      ['b', 'c', 'a', 't'],
-      ['b', 'a', 'c'],
-      ['b', 'a', 'c', 't'],
-    ],
-    ['adjacent lines', 'a\nb\nc', 'a\nt\nc', 'm\nb\nc', 'm\nt\nc', { onConflict: 'text' }],
-    ['a removed line', 'a\nb\nc', 'a\nt\nu\nv', 'a\nc', 'a\nu\nv', { onConflict: 'text' }],
     ['a string', 'a\nb\nc\nd', 't\nb\nc\nu', 'm\nb\nc\nd', 'm\nb\nc\nd'],
     ['an integer', 10n, 11n, 12n, 12n],
-    ['another type', 'text', ['list'], 'mine', 'mine'],
+    ['another type', 'text', 5n, 'mine', 'mine'],
   ] as const) {
     it(`wins only what clashes in ${name}`, async () => {
       const session = await fetched(base)
@@ -85,32 +70,22 @@ describe('an offline put that is redone', () => {
     })
   }
 
-  it('keeps the elements that either side has added to a list, and doubles none', async () => {
-    let conflicts = 0
-    for (let round = 0; round < 60; round++) {
-      const base = Array.from('abcde'.slice(0, random.integer(1, 5)))
+  for (const [name, base, theirs, mine, options] of [
+    ['a list', ['a', 'b', 'c'], ['t', 'b', 'c', 'u'], ['m', 'b', 'c']],
+    ['a queue', ['a', 'b'], ['t', 'u'], ['b']],
+    ['equal elements', ['a', 'a', 'b'], ['a', 'b', 't'], ['a', 'b']],
+    ['a moved element', ['a', 'b', 'c'], ['b', 'c', 'a', 't'], ['b', 'a', 'c']],
+    ['a removed element', { a: [item(1, 'x')] }, { a: [] }, { a: [item(1, 'm')] }],
+    ['adjacent lines', 'a\nb\nc', 'a\nt\nc', 'm\nb\nc', { onConflict: 'text' }],
+  ] as const) {
+    it(`is refused after a clash in ${name}`, async () => {
       const session = await fetched(base)
-      // Each side removes or reorders some elements, and adds its own at the end.
-      const changed = (own: string): string[] => {
-        const kept = base.filter(() => random.float() < 0.7)
-        return [...(random.float() < 0.3 ? kept.toReversed() : kept), own]
-      }
-      const [mine, theirs] = [changed('m').slice(0, round % 2 ? -1 : undefined), changed('t')]
       session.put(key, mine)
       await run(office.put(key, theirs))
-      await run(session.commit(van)).catch(() => (conflicts++, redoAfterConflict(session)))
-      const result = (await stored()) as string[]
-      const text = JSON.stringify({ base, theirs, mine, result })
-      const count = (list: string[], element: string) => list.filter((it) => it === element).length
-      // If both have replaced one element, mine wins it.
-      assert.equal(count(result, mine.includes('m') ? 'm' : 't'), 1, text)
-      for (const old of 'abcde') {
-        const [my, their] = [count(mine, old), count(theirs, old)]
-        assert.ok(Math.min(my, their) <= count(result, old) && count(result, old) <= my, text)
-      }
-    }
-    assert.ok(conflicts > 10, `${conflicts} conflicts`)
-  })
+      await assert.rejects(redoAfterConflict(session, options), /cannot be redone/)
+      assert.deepEqual([await stored(), session.get(key)], [theirs, mine])
+    })
+  }
 
   it('adds up the increments between puts whose values the log has dropped', async () => {
     const session = await fetched({ n: 0, title: 'x' })
@@ -133,23 +108,23 @@ describe('an offline put that is redone', () => {
     assert.equal(await stored(), 'base')
   })
 
-  it('replaces the stored value after a delete, whatever the edits before it were', async () => {
+  it('replaces a stored scalar after a delete, whatever the edits before it were', async () => {
     const session = await fetched(['a'])
     session.listAppend(key, ['b'])
     session.delete(key)
     session.put(key, { a: 1 })
-    await run(office.put(key, { b: 1 }))
+    await run(office.put(key, 'text'))
     await redoAfterConflict(session)
     assert.deepEqual(await stored(), { a: 1 })
   })
 
-  it('does not take the TTL of a value that it has never seen, and replaces', async () => {
+  it('keeps the TTL of a value that it has never seen, and replaces', async () => {
     const session = await fetched()
     session.put(key, 'mine')
     await run(office.put(key, 'theirs', { ttlMs: 60_000 }))
     await redoAfterConflict(session)
     const { value, expiry } = (await run(office.get(key)))!
-    assert.deepEqual([value, expiry], ['mine', 0])
+    assert.deepEqual([value, expiry > 0], ['mine', true])
   })
 
   it('keeps its date, and so loses to a later edit under lww', async () => {
@@ -172,7 +147,7 @@ describe('an offline put that is redone', () => {
     session.patch(key, [{ op: 'test', path: '/state', value: 'open' }])
     session.put(key, { state: 'open', buyer: 'bob' })
     session.put(`${key}b`, 'mine')
-    for (const name of [key, `${key}b`]) await run(office.put(name, { state: 'closed' }))
+    await run(office.put(key, { state: 'closed' }).then(() => office.put(`${key}b`, 'theirs')))
     const conflicts = await sdk.conflictsOf(session.commit(van))
     assert.equal((await sdk.errorOf(session.redo(van, conflicts))).code, 'PATCH_FAILED')
     session.discard([key])
@@ -374,15 +349,18 @@ describe('the size of an offline session', () => {
     })
   }
 
-  it('conflicts if it has dropped the put that was stored, and redo keeps the other fields', async () => {
+  it('conflicts if it has dropped the put that was stored, and leaves that to the program', async () => {
     const session = await fetched({ body: '' })
     session.put(key, { body: noise(BYTES) })
     await run(restarted(session).commit(van))
     for (let n = 0; n < 3; n++) session.put(key, { body: noise(BYTES), n })
     const mine = session.getJson<object>(key)
     await run(office.mergePatch(key, { note: 'x' }))
-    await redoAfterConflict(session)
-    assert.deepEqual(await stored(), { ...mine, note: 'x' })
+    await assert.rejects(redoAfterConflict(session), /cannot be redone/)
+    const resolve = ({ base }) =>
+      ({ action: 'put', value: { ...mine, base: typeof base } }) as const
+    await run(session.commit(van, { resolve }))
+    assert.deepEqual(await stored(), { ...mine, base: 'symbol' })
   })
 
   it('downloads no history, and no value that it deletes or has sent', async () => {

@@ -29,7 +29,10 @@ describe('offline edits after the changes of another writer', () => {
         const parts = Array.from('abcde').map(part)
         const session = await fetched({ state: 'new', parts })
         const theirs = [...parts, part('y'), part('z')]
-          .map((each) => ({ order: random.float(), each: { ...each, q: random.integer(1, 3) } }))
+          .map((each) => ({
+            order: random.float(),
+            each: { ...each, q: 1 + Number(each[name] > 'c') },
+          }))
           .sort((one, other) => one.order - other.order)
           .map(({ each }) => each)
         await run(office.put(key, { state: 'hold', parts: theirs }))
@@ -47,6 +50,8 @@ describe('offline edits after the changes of another writer', () => {
             seen.splice(at, 0, `new${count}`)
             return { op: 'add', path, value: part(`new${count}`) } as const
           }
+          if (kind === 2 && 'de'.includes(id))
+            return { op: 'test', path: `${path}/${name}`, value: id } as const
           seen.splice(at, 1)
           if (kind === 2) expected.delete(id)
           else seen.splice(to, 0, id)
@@ -68,7 +73,7 @@ describe('offline edits after the changes of another writer', () => {
   const [one, two, three] = [{ q: 1 }, { q: 2 }, { q: 3 }]
   for (const [name, base, theirs, step, result] of [
     ['a moved string', ['x', 'y'], ['y', 'z', 'x'], remove, ['z', 'x']],
-    ['a removed string', ['x', 'y', 'z'], ['x', 'z'], remove],
+    ['a removed string', ['x', 'y', 'z'], ['x', 'z'], remove, ['x', 'z']],
     ['a repeated string', ['x', 'x'], ['z', 'x', 'x'], remove, ['z', 'x']],
     ['one of fewer equal strings', ['x', 'x', 'x'], ['x', 'x'], remove],
     ['a removed id', [{ id: 1 }, { id: 2 }], [{ id: 1 }, { id: 3 }], increment('/a/1/q')],
@@ -93,7 +98,7 @@ describe('offline edits after the changes of another writer', () => {
       session.patch(key, [step, { op: 'replace', path: '/state', value: 'done' }])
       await run(office.put(key, { a: theirs, state: 'hold' }))
       if (result === undefined) {
-        assert.equal((await sdk.errorOf(session.redo(van, [key]))).code, 'PATCH_FAILED')
+        assert.equal((await sdk.errorOf(session.redo(van, [key]))).code, 'CONFLICT')
         return
       }
       await redoAfterConflict(session)
@@ -138,43 +143,23 @@ describe('offline edits after the changes of another writer', () => {
       assert(!isRedoFailed(new RingKvError(code, '', error.details)))
   })
 
-  for (const ttlMs of [undefined, 60_000]) {
-    it(`restores all of a deleted document ${ttlMs ? 'with' : 'without'} a TTL`, async () => {
-      const session = await fetched({ state: 'new', hours: 1, site: 'x' }, { ttlMs })
-      const { expiry } = (await run(office.get(key)))!
-      session.mergePatch(key, { state: 'done' })
-      session.patch(key, [increment('/hours')])
-      await run(office.delete(key))
-      await redoAfterConflict(session)
-      const entry = (await run(office.get(key)))!
-      assert.deepEqual(
-        [entry.value, entry.expiry],
-        [{ state: 'done', hours: 6, site: 'x' }, expiry],
-      )
-    })
-  }
-
-  for (const [name, base, result] of [
-    ['does not count the deleted counts of a document again', { a: 1, b: { c: 2 } }, { a: 5 }],
-    ['restores a deleted record that it increments', { a: 1, id: 2 }, { a: 6, id: 2 }],
-  ] as const) {
-    it(name, async () => {
-      const session = await fetched(base)
-      session.patch(key, [increment('/a')])
-      await run(office.delete(key))
-      await redoAfterConflict(session)
-      assert.deepEqual(await stored(), result)
-    })
-  }
-
-  it('fails to restore a document that has expired', async () => {
-    const session = await fetched({ state: 'new', site: 'x' }, { ttlMs: 500 })
-    session.mergePatch(key, { state: 'done' })
-    await cluster.time.pass(1_000)
-    const error = await sdk.errorOf(session.redo(van, await sdk.conflictsOf(session.commit(van))))
-    assert(isRedoFailed(error))
-    assert.match(error.message, /has expired/)
+  it('does not count the deleted counts of a document again', async () => {
+    const session = await fetched({ a: 1, b: { c: 2 } })
+    session.patch(key, [increment('/a')])
+    await run(office.delete(key))
+    await redoAfterConflict(session)
+    assert.deepEqual(await stored(), { a: 5 })
   })
+
+  for (const ttlMs of [undefined, 500]) {
+    it(`restores no record that ${ttlMs ? 'has expired' : 'was deleted'}`, async () => {
+      const session = await fetched({ a: 1, id: 2 }, { ttlMs })
+      session.patch(key, [increment('/a')])
+      await (ttlMs ? cluster.time.pass(1_000) : run(office.delete(key)))
+      await assert.rejects(redoAfterConflict(session), /cannot be redone/)
+      assert.deepEqual([await stored(), session.pending.length], [undefined, 1])
+    })
+  }
 
   it('merges additions at the ends of a list with any change, whatever is equal', async () => {
     const random = new SeededRandom(5)

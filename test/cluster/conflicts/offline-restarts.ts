@@ -100,7 +100,7 @@ class RestartRun {
     this.next = this.possibleSteps()
     for (; this.sessions.length > 0; this.sessions.shift()) {
       if (!this.isPending || (await this.commit('commit'))) continue
-      await this.redo()
+      if (!(await this.redo())) continue
       if (!(await this.commit('commit'))) this.violations.push('a commit conflicts after a redo')
     }
   }
@@ -194,11 +194,14 @@ class RestartRun {
     await this.readStored()
   }
 
-  private async redo(): Promise<void> {
+  private async redo(): Promise<boolean> {
     const tracked = this.sessions[0]!
-    await tracked.session.redo(this.clients.device, [this.key])
-    tracked.isFetched = true
+    const failure = await tracked.session.redo(this.clients.device, [this.key]).catch(codeOf)
+    if (failure !== undefined && !(failure.startsWith('CONFLICT') && this.isPending))
+      this.violations.push(`a redo fails with ${failure}`)
+    tracked.isFetched ||= failure === undefined
     this.checkOwed()
+    return failure === undefined
   }
 
   /** Returns false after a conflict. */

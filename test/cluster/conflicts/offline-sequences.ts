@@ -241,17 +241,9 @@ export class Run {
       if (edits.expired.size > 0) edits.overwrite = ''
       edits.hasRecreated = false
     }
-    // A delete that is redone removes the stored value, and a put wins where both have changed it.
-    const isMerged =
-      this.sequence.type === 'json' && !edits.steps.has('delete') && !edits.followsExpiry
-    if (edits.overwrite !== '' && !isMerged)
+    // A put or delete that is redone wins a scalar that both have changed, and nothing else.
+    if (edits.overwrite !== '' && !['json', 'list'].includes(this.sequence.type))
       for (const tag of this.tagsOf(stored?.value)) edits.removed.add(tag)
-    // The patch of a deleted document becomes a put of all of it, with its TTL.
-    const restores = isMerged && edits.overwrite === '' && stored === undefined
-    if (restores && this.isBrief(this.fetched)) {
-      edits.overwrite = 'put with TTL'
-      edits.steps.add(edits.overwrite)
-    }
     edits.hasWaited.clear()
     this.hasRead()
     return true

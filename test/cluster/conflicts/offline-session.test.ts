@@ -142,13 +142,13 @@ describe('an offline session', () => {
     const edits = await session('list')
     edits.put('list', ['a', 'mine'])
     edits.listAppend('list', ['c'])
-    await waitFor(home.put('list', ['a', 'theirs']))
-    await sdk.conflictsOf(edits.commit(line))
+    await waitFor(home.put('list', ['theirs', 'a', 'b']))
+    await sdk.conflictsOf(edits.commit(line, { onConflict: 'abort' }))
     await waitFor(edits.redo(line, ['list']))
-    assert.deepEqual(edits.get('list'), ['a', 'mine', 'c'])
+    assert.deepEqual(edits.get('list'), ['theirs', 'a', 'mine', 'c'])
     const [result] = await waitFor(edits.commit(line))
     assert.equal(result?.outcome, 'APPLIED')
-    assert.deepEqual(await stored('list'), ['a', 'mine', 'c'])
+    assert.deepEqual(await stored('list'), ['theirs', 'a', 'mine', 'c'])
   })
 
   it('survives a program restart with its uncommitted edits', async () => {

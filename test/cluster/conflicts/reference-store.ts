@@ -117,7 +117,8 @@ export class ReferenceKey {
     const before = start === 'expired' ? undefined : base.value
     const isBase = isSame(before, current)
     const replaces = policy === 'lww' && !isPatch
-    const keepsTtl = start === 'same' && write.expiresAt === base.expiresAt
+    const missesTtl = write.expiresAt === Infinity && theirExpiry !== base.expiresAt
+    const keepsTtl = start === 'same' && (write.expiresAt === base.expiresAt || missesTtl)
     const inherits = keepsTtl && current !== undefined && (isBase || !replaces)
     const expiresAt = inherits ? theirExpiry : write.expiresAt
     // A put whose expiry has passed counts as a delete.
@@ -176,7 +177,7 @@ export function merge(base: Doc, theirs: Doc, mine: Doc, mineWins = false): Doc 
     if (my === before) value = their
     else if (their === before) value = my
     else if (their === undefined || my === undefined) {
-      if (their !== my && !mineWins) return undefined
+      if (their !== my && !(mineWins && name === 'x')) return undefined
       value = my
     } else if (name === 'n') value = theirs.n! + mine.n! - (base.n ?? 0)
     else if (name === 't') value = Date.parse(theirs.t!) > Date.parse(mine.t!) ? their : my

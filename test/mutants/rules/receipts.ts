@@ -161,8 +161,8 @@ export const RECEIPTS_GROUP: MutantGroup = {
       name: 'new-value-inherits-ttl',
       rule: 'a value that follows a delete has no stored TTL',
       where: EVALUATE,
-      find: "incoming.keepExpiry === true && offline.start === 'same'",
-      put: 'incoming.keepExpiry === true',
+      find: "missesExpiry) && offline.start === 'same'",
+      put: 'missesExpiry)',
       caughtBy: { tests: [RULES] },
     },
     {

@@ -2,7 +2,8 @@
  * Workload: offline sessions. Devices edit without a connection and commit later, in conflict with
  * each other and with online writers. A device saves its session before every commit. After a crash
  * it restores the saved session and commits again, without knowing the outcome of the last commit.
- * It also commits only some keys, and commits exports that it saved earlier.
+ * It also commits only some keys, and commits exports that it saved earlier. It settles conflicts
+ * in the commit, with a function that takes its time, or afterwards.
  *
  * The checks use sums and sets, independently of how the store merges: every change that a device
  * made and did not drop is in the result exactly once. Amounts move between counters in one commit,
@@ -17,6 +18,7 @@ import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import { OfflineSession } from '../../../src/client/api/client.ts'
+import type { OfflineAnswer, OfflineConflict } from '../../../src/client/index.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
 import type { AnyValueInput } from '../../../src/client/wire/values.ts'
 import type { Policy } from '../../../src/versions/version.ts'
@@ -361,6 +363,7 @@ class Device {
       const wasInDoubt = session.pending.some(({ inDoubt }) => inDoubt)
       const committing = session.commit(clientProcess.client, {
         timeoutMs,
+        ...(this.random.float() < 0.5 && { resolve: (it) => this.answer(it, clientProcess) }),
         ...(some && { keys: pendingAmong(session, some) }),
       })
       if (this.random.float() < 0.2) {
@@ -389,6 +392,23 @@ class Device {
         this.resolveConflicts(clientProcess, keys),
       )
     }
+  }
+
+  /** The user thinks, and may count a visitor meanwhile. */
+  private async answer(conflict: OfflineConflict, from: ClientProcess): Promise<OfflineAnswer> {
+    const { key, theirs, mine, reason } = conflict
+    const { session, random, world } = this
+    world.trace.record('question', 0, 0, 0, `${key} ${reason}`)
+    await world.pause(exponential(random, PAUSE_MS / 5))
+    if (from.isOver || random.float() < 0.1) return { action: 'later' }
+    if (random.float() < 0.2) {
+      this.count(`${this.name}-${++this.edits}`)
+      this.saved = session.export()
+    }
+    if (key === ACCOUNT) return { action: choose(random, ['theirs', 'delete'] as const) }
+    if (key !== TEXT) return { action: 'redo' }
+    const lines = [theirs, mine].flatMap((text) => (text as string).split('\n'))
+    return { action: 'put', value: [...new Set(lines)].join('\n') }
   }
 
   /**

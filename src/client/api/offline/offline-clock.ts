@@ -3,7 +3,14 @@
  * clock. A device whose clock is wrong by years still has good times, as long as the clock runs
  * evenly. They order edits under `lww` and tell when values expire, but do not identify edits.
  */
+import { systemClock } from '../../../base/clock.ts'
 import { invalid } from '../../../base/errors.ts'
+import { replay, type KeyState, type LoggedEdit } from './offline-log.ts'
+
+/** Network delay explains an offset of up to this much, in microseconds. */
+const JITTER_MICROS = 1e6
+/** Added to the age of an edit for the drift of the device's clocks, in microseconds: a day. */
+const AGE_MARGIN_MICROS = 24 * 3600 * 1e6
 
 export interface OfflineClockState {
   /** The last known cluster time, in microseconds; 0 = none. */
@@ -12,6 +19,12 @@ export interface OfflineClockState {
   readonly wall: number
   /** The date of the last edit. */
   readonly last: number
+}
+
+/** A moment in this process, by both clocks of the device, in microseconds. */
+export interface Moment {
+  readonly wall: number
+  readonly monotonic: number
 }
 
 export class OfflineClock {
@@ -29,6 +42,40 @@ export class OfflineClock {
   /** Records a reading of cluster time. Dates that a fast clock has issued no longer count. */
   synchronize(reading: number): void {
     this.state = { reading, wall: this.wallMicros(), last: Math.min(this.state.last, reading) }
+  }
+
+  moment(): Moment {
+    return { wall: this.wallMicros(), monotonic: Math.floor(systemClock.monotonicMs() * 1000) }
+  }
+
+  /**
+   * Corrects the edits since the last reading of cluster time by the next one, before `synchronize`.
+   * @param own the writer of this process, and when it made the first of these edits
+   */
+  corrected(
+    state: KeyState,
+    reading: number,
+    own: { readonly writer: string; readonly first: Moment | undefined },
+  ): KeyState {
+    // A clock that is ahead now may have been right at the edit, so no offset is subtracted.
+    const offset = reading - this.now()
+    const behind = offset > JITTER_MICROS ? offset : 0
+    const { wall, monotonic } = this.moment()
+    // The wall clock can be set back, and the monotonic one stops while the device sleeps.
+    const age = own.first
+      ? Math.max(wall - own.first.wall, monotonic - own.first.monotonic)
+      : Infinity
+    const madeAfter = reading - age - AGE_MARGIN_MICROS
+    const log = state.log.map((given): LoggedEdit => {
+      const isNew = given.writer === own.writer && given.since === this.state.reading
+      const edit =
+        isNew && given.since > 0 && madeAfter > given.since ? { ...given, since: madeAfter } : given
+      if (edit.op !== 'put' || edit.ttl === undefined) return edit
+      const expiry = Math.min(edit.expiry! + behind, reading + edit.ttl, Number.MAX_SAFE_INTEGER)
+      return { ...edit, expiry, ttl: undefined }
+    })
+    const hasTtl = state.log.some((edit) => edit.op === 'put' && edit.ttl !== undefined)
+    return { ...state, log, local: hasTtl ? replay(state.key, state.base, log) : state.local }
   }
 
   now(): number {

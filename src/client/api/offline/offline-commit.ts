@@ -5,6 +5,9 @@
  * 2. Send the local values, each with its base and the ids of its edits.
  * 3. If a receipt covers one of the edits, the store writes nothing. Go back to step 1.
  * 4. Settle the edits that were sent.
+ *
+ * After a conflict, `questions` and `answer` replace the write of a key (offline-resolve.ts), and
+ * the commit runs again.
  */
 import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
@@ -21,13 +24,15 @@ import { Reservation } from '../transactions/reservation.ts'
 import { transactOnce, type OneShotResult } from '../transactions/transact-once.ts'
 import { pauseBeforeRetry, starvedOr } from '../transactions/transaction-retries.ts'
 import { forUpdate, merged } from '../transactions/wanted-keys.ts'
-import type { AnyOperation } from '../writes/operations.ts'
-import { beginSnapshot, type Call } from './offline-fetch.ts'
+import type { AnyOperation, Compare } from '../writes/operations.ts'
+import { conflictError, conflictOf, examine } from './offline-conflicts.ts'
+import { beginSnapshot, readVersions, type Call } from './offline-fetch.ts'
 import {
   idOf,
   isOverwrite,
   settled,
   startOf,
+  withoutFirst,
   type KeyState,
   type MergeOptions,
   type Receipts,
@@ -35,8 +40,16 @@ import {
 import { hasOlderEdits } from './offline-older-exports.ts'
 import { findOrders, type FoundOrder } from './offline-order.ts'
 import { commitTestsOf, withCounters } from './offline-patches.ts'
-import { readStoredRules } from './offline-rules.ts'
-import { hasOutlivedReceipts, readEvidence, receiptExpired, sinceOf } from './offline-settle.ts'
+import { Question } from './offline-resolve.ts'
+import { mergeLocally, readStoredRules } from './offline-rules.ts'
+import {
+  hasOutlivedReceipts,
+  readEvidence,
+  receiptExpired,
+  sinceOf,
+  type OfflineKey,
+  type ReceiptExpiredDetails,
+} from './offline-settle.ts'
 
 const { START_SAME, START_DELETED, START_EXPIRED } = wire.OfflineWrite.Start
 const STARTS = {
@@ -57,37 +70,40 @@ export interface StoredEdits {
 }
 
 export class OfflineCommit {
-  private readonly call: Call
   private readonly defaults: MergeOptions
+  /** The `idOf` each key, in the order of the results. */
+  private readonly ids: readonly string[]
   /** The cluster time at the start of the commit. */
   private readonly startedAt: number
   private readonly onStored: (id: string, receipts: Receipts) => void
   /** The keys whose edits are not known to be stored, and the others, by `idOf`. */
-  private readonly open: Map<string, KeyState>
+  readonly open: Map<string, KeyState>
   private readonly stored = new Map<string, StoredEdits>()
   /** The keys that other writes have changed after this commit examined them, by `idOf`. */
   private readonly contended = new Set<string>()
+  /** By `idOf`. `edits` are those of the stored version that stand for the key's open edits. */
+  private readonly answers = new Map<string, { question: Question; edits: KeyState }>()
 
   /**
    * @param defaults the options for the edits that have none of their own
    * @param onStored is told about stored edits at once, also if the commit then fails
    */
   constructor(
-    call: Call,
+    startedAt: number,
     states: readonly KeyState[],
     defaults: MergeOptions,
     onStored: OfflineCommit['onStored'],
   ) {
-    this.call = call
-    this.startedAt = call.core.dispatcher.clusterClock.now()
+    this.startedAt = startedAt
     this.open = new Map(states.map((state) => [idOf(state), state]))
+    this.ids = [...this.open.keys()]
     this.defaults = defaults
     this.onStored = onStored
   }
 
-  /** Returns how each key was stored, by `idOf`. */
-  async run(): Promise<ReadonlyMap<string, StoredEdits>> {
-    const { core, deadlineMs, signal } = this.call
+  /** Returns how each key was stored. */
+  async run(call: Call): Promise<StoredEdits[]> {
+    const { core, deadlineMs, signal } = call
     const context = { core, age: this.startedAt, deadlineMs, signal, returnsTimestamp: false }
     let lost: RingKvError | undefined
     let doubtsAll = false
@@ -98,7 +114,9 @@ export class OfflineCommit {
       const reservation = wanted.length > 0 ? new Reservation(context, () => false) : undefined
       try {
         await reservation?.acquire(merged(wanted.map(forUpdate)), 0)
-        if (await this.attempt(doubtsAll, reservation)) return this.stored
+        if (await this.attempt(call, doubtsAll, reservation))
+          return this.ids.flatMap((id) => this.stored.get(id) ?? [])
+        await this.checkAnswers(call)
         lost = new RingKvError('RETRY', 'other writes kept changing the keys of the commit')
       } catch (error) {
         const mayWaitAgain = reservation?.hasGivenUp === false && hasCode(error, 'RETRY')
@@ -114,35 +132,99 @@ export class OfflineCommit {
     }
   }
 
+  /** The questions that `error` of `run` raises; undefined if no answer could help. */
+  async questions(call: Call, error: unknown): Promise<Question[] | undefined> {
+    const conflicts = new Map(
+      (isConflict(error) ? error.details.conflicts : []).map((each) => [idOfKey(each), each]),
+    )
+    const expired = hasCode(error, 'RECEIPT_EXPIRED')
+      ? (error.details as ReceiptExpiredDetails)
+      : undefined
+    const ids = [...conflicts.keys(), ...(expired?.keys.map(idOfKey) ?? [])]
+    const states = ids.flatMap((id) => this.open.get(id) ?? [])
+    if (states.length === 0) return undefined
+    const found = await examine(call, states, await beginSnapshot(call))
+    return [...found].flatMap(([id, examined]) => {
+      this.answers.delete(id)
+      const before = this.open.get(id)
+      this.settle(id, examined.receipts, {})
+      const state = this.open.get(id)
+      if (state === undefined) return []
+      const { base, local } = state
+      const { head, rules } = examined
+      const told = conflicts.get(id)
+      const isCurrent = state === before && (told?.theirs?.timestamp ?? 0) === head.timestamp
+      if (told !== undefined && isCurrent) return new Question(state, examined, told)
+      const merge = mergeLocally(
+        base.digest ? 'gone' : base.value,
+        head.value,
+        local.value,
+        rules,
+        {},
+      )
+      const cause =
+        merge.kind === 'rejected'
+          ? merge
+          : { reason: told?.reason ?? 'INCOMPATIBLE', detail: undefined }
+      return new Question(state, examined, conflictOf(state, examined, cause, call.actor))
+    })
+  }
+
+  /** The next run stores `edits` in place of those that the question is about. */
+  answer(question: Question, edits: KeyState): void {
+    this.answers.set(idOf(edits), {
+      question,
+      edits: { ...edits, options: { onConflict: 'abort' } },
+    })
+  }
+
+  /** Continues with other edits of a key, after another call of the session has changed its log. */
+  replace(id: string, state: KeyState | undefined): void {
+    this.answers.delete(id)
+    if (state?.log.length) this.open.set(id, state)
+    else this.open.delete(id)
+  }
+
   /** Returns false if a key has changed since it was examined. Nothing is then written. */
-  private async attempt(doubtsAll: boolean, reservation?: Reservation): Promise<boolean> {
-    const examinedAt = await this.settleDoubts(doubtsAll)
-    const states = [...this.open.values()]
+  private async attempt(
+    call: Call,
+    doubtsAll: boolean,
+    reservation?: Reservation,
+  ): Promise<boolean> {
+    const examinedAt = await this.settleDoubts(call, doubtsAll)
+    const states = [...this.open].map(([id, state]) => this.answers.get(id)?.edits ?? state)
     if (states.length === 0) return true
     const documents = states.filter(({ local }) => local.value?.type === 'json')
-    const storedRules = await readStoredRules(this.call, documents)
+    const storedRules = await readStoredRules(call, documents)
     const ruled = documents.map((state, at) => {
       const stored = storedRules[at]!
       const given = state.options.merge ?? this.defaults.merge ?? {}
       return { state, stored, rules: withCounters(state, given, stored) }
     })
-    const orders = await findOrders(this.call, ruled)
+    const orders = await findOrders(
+      call,
+      ruled.filter(({ state }) => !this.answers.has(idOf(state))),
+    )
     const rules = new Map(ruled.map((each) => [idOf(each.state), each.rules]))
     const then = states.map((state) =>
       writeOf(
         state,
-        this.startedAt,
+        this.open.get(idOf(state))!,
+        this.answers.get(idOf(state))?.question.examined.at ?? this.startedAt,
         this.defaults,
         rules.get(idOf(state)),
         orders.get(idOf(state)),
       ),
     )
     // A request from before the export in format 1 can still arrive, and would leave no receipt.
-    const older = states.filter(hasOlderEdits)
-    const compare = older.map(({ keyspace, key }) => {
-      return { keyspace, key: keyBytes(key), is: '<', timestamp: examinedAt + 1 } as const
-    })
-    const { core, deadlineMs, signal } = this.call
+    const older = states.filter((state) => hasOlderEdits(state) && !this.answers.has(idOf(state)))
+    const compare = [
+      ...older.map((state) => unchangedSince(state, examinedAt)),
+      ...[...this.answers.values()]
+        .filter(({ edits }) => !continuesValue(edits))
+        .map(({ question, edits }) => unchangedSince(edits, question.examined.at)),
+    ]
+    const { core, deadlineMs, signal } = call
     const timeoutMs = deadlineMs - core.dispatcher.nowMs()
     if (timeoutMs < 1)
       throw new RingKvError('DEADLINE', 'the timeout ran out before the edits were sent')
@@ -155,6 +237,7 @@ export class OfflineCommit {
         return true
       }
     } catch (error) {
+      if (isConflict(error) || hasCode(error, 'ALREADY_STORED')) await this.checkAnswers(call)
       outdated = outdatedKeys(error, orders)
       if (outdated.length === 0) throw error
     }
@@ -162,12 +245,36 @@ export class OfflineCommit {
     return false
   }
 
+  /** Throws a conflict for the keys that have changed since their question. */
+  private async checkAnswers(call: Call): Promise<void> {
+    const asked = [...this.answers.values()].map(({ question }) => question)
+    if (asked.length === 0) return
+    const heads = await readVersions(
+      call,
+      asked.map(({ state }) => state),
+      await beginSnapshot(call),
+    )
+    const outdated = asked.filter(({ state, examined: { head } }) => {
+      const { timestamp, expiry } = heads.get(idOf(state))!
+      return timestamp !== head.timestamp || expiry !== head.expiry
+    })
+    if (outdated.length > 0)
+      throw conflictError(
+        outdated.map(({ conflict }) => conflict),
+        'conflict with what is stored',
+      )
+  }
+
   /** Returns the timestamp of the snapshot that it has read, if it needed one. */
-  private async settleDoubts(doubtsAll: boolean): Promise<number> {
-    const { call } = this
+  private async settleDoubts(call: Call, doubtsAll: boolean): Promise<number> {
+    // The receipts of an answered key cannot change unless the key does.
     const doubted = [...this.open.values()].filter(
       (state) =>
-        doubtsAll || state.inDoubt > 0 || hasOlderEdits(state) || hasOutlivedReceipts(call, state),
+        !this.answers.has(idOf(state)) &&
+        (doubtsAll ||
+          state.inDoubt > 0 ||
+          hasOlderEdits(state) ||
+          hasOutlivedReceipts(call, state)),
     )
     const at = doubted.some(hasOlderEdits) ? await beginSnapshot(call) : 0
     const unknown: KeyState[] = []
@@ -187,10 +294,15 @@ export class OfflineCommit {
     states.forEach((state, at) => {
       const result = response.results?.[at]
       const written = result?.kind === 'written' ? result : undefined
-      const { writer, sequence } = state.log.at(-1)!
+      const id = idOf(state)
+      const { writer, sequence } = this.open.get(id)!.log.at(-1)!
       const { timestamp } = written ?? response
       const receipt = { sequence, timestamp, outcome: written?.outcome }
-      this.settle(idOf(state), new Map([[writer, receipt]]), written ?? {})
+      this.settle(id, new Map([[writer, receipt]]), written ?? {})
+      if (!this.answers.has(id)) return
+      const base = { ...state.base, ownAt: timestamp, createdBy: timestamp }
+      const answered = withoutFirst({ ...state, base }, state.log.length)
+      this.stored.set(id, { state: answered, result: written ?? {}, isAsSent: true })
     })
   }
 
@@ -208,6 +320,19 @@ export class OfflineCommit {
   }
 }
 
+function idOfKey({ keyspace, keyBytes: bytes }: OfflineKey): string {
+  return idOf({ keyspace, key: keyOfBytes(bytes) })
+}
+
+/** Under the policy `abort`, such a write needs no compare: it conflicts with any other version. */
+function continuesValue({ base, log, local }: KeyState): boolean {
+  return base.value !== undefined && local.value !== undefined && startOf(base, log) === 'same'
+}
+
+function unchangedSince({ keyspace, key }: KeyState, at: number): Compare {
+  return { keyspace, key: keyBytes(key), is: '<', timestamp: at + 1 }
+}
+
 /** The store's error does not name all keys. */
 function isBareExpiry(error: unknown): error is RingKvError {
   return hasCode(error, 'RECEIPT_EXPIRED') && error.details === undefined
@@ -216,15 +341,17 @@ function isBareExpiry(error: unknown): error is RingKvError {
 /** The `idOf` each key that failed only in its fields, and changed after their order was found. */
 function outdatedKeys(error: unknown, orders: ReadonlyMap<string, FoundOrder>): string[] {
   return (isConflict(error) ? error.details.conflicts : []).flatMap((conflict) => {
-    const id = idOf({ keyspace: conflict.keyspace, key: keyOfBytes(conflict.keyBytes) })
+    const id = idOfKey(conflict)
     const order = orders.get(id)
     const isNewer = order !== undefined && conflict.theirs?.timestamp !== order.timestamp
     return isNewer && conflict.reason === 'OVERLAPPING_EDITS' ? [id] : []
   })
 }
 
+/** @param open the edits that those of `state` stand for */
 function writeOf(
   state: KeyState,
+  open: KeyState,
   startedAt: number,
   defaults: MergeOptions,
   documentRules: MergeRules | undefined,
@@ -237,7 +364,7 @@ function writeOf(
   // The store would lower a future date to its own time, which is after the session's next edit.
   const date = Math.min(log.at(-1)!.date, startedAt)
   const offline = {
-    edits: rangesOf(state),
+    edits: rangesOf(open),
     date,
     since: sinceOf(state),
     start: STARTS[start],
@@ -245,6 +372,8 @@ function writeOf(
     ...addedAtEnds(state),
     ownAt: base.ownAt,
     createdBy: base.createdBy,
+    baseAuthor: base.author ?? '',
+    baseExpiry: base.expiry,
     tests: tests.length > 0 ? formatPatch(tests.slice(0, PATCH_STEPS_MAX)) : '',
     ...(start === 'expired' ? undefined : baseOf(state, start === 'same')),
   }

@@ -1,7 +1,8 @@
 /** The reads of an offline session: versions, including those of deleted keys, and receipts. */
-import { keyBytes } from '../../../base/ids.ts'
+import { keyBytes, keyspaceId } from '../../../base/ids.ts'
 import { slicesOf } from '../../../base/iterators.ts'
 import { addTo } from '../../../base/maps.ts'
+import { decodeContext, peekContext } from '../../../versions/context.ts'
 import type { WireRequest, WireResponse } from '../../dispatch/session.ts'
 import { decodeWritten, type WireRow } from '../../wire/entries.ts'
 import { decodeValue, typedValue } from '../../wire/values.ts'
@@ -53,6 +54,13 @@ export async function readVersions(
   return found
 }
 
+/** What the store knows about the log of one key. */
+export interface Evidence {
+  readonly receipts: Receipts
+  /** The edits that the receipts do not cover may be stored all the same. */
+  readonly isIncomplete: boolean
+}
+
 /**
  * The receipts for the logs of these keys at the timestamp `at`, or the newest for 0; by `idOf`.
  */
@@ -60,24 +68,54 @@ export async function readReceipts(
   call: Call,
   states: readonly KeyState[],
   at: number,
-): Promise<Map<string, Receipts>> {
-  const found = new Map(states.map((state) => [idOf(state), new Map<string, Receipt>()]))
-  const wanted = states.flatMap(({ keyspace, key, log }) =>
-    [...new Set(log.map(({ writer }) => writer))].map((writer) => ({ keyspace, key, writer })),
+): Promise<Map<string, Evidence>> {
+  const found = new Map(
+    states.map((state) => [
+      idOf(state),
+      { receipts: new Map<string, Receipt>(), isIncomplete: false },
+    ]),
+  )
+  const wanted = states.flatMap(({ keyspace, key, base, log }) =>
+    [...new Set(log.map(({ writer }) => writer))].map((writer) => ({
+      keyspace,
+      key,
+      base,
+      writer,
+    })),
   )
   await inRequests(wanted, (part) => {
     const ids = part.map((id) => ({ key: keyBytes(id.key), writer: Buffer.from(id.writer, 'hex') }))
     const request = { receipts: { keyspace: part[0]!.keyspace, ids, at } }
     return read(call, request, part[0], ({ receipts }) => {
       part.forEach((id, index) => {
+        const evidence = found.get(idOf(id))!
+        evidence.isIncomplete = isOfOtherKeyspace(call, id, receipts?.originalKeyspaceId ?? 0)
         const { sequence, ...written } = receipts?.receipts?.[index] ?? {}
         if (!sequence) return
         const { timestamp, outcome } = decodeWritten(written)
-        found.get(idOf(id))!.set(id.writer, { sequence, timestamp, outcome })
+        evidence.receipts.set(id.writer, { sequence, timestamp, outcome })
       })
     })
   })
   return found
+}
+
+/**
+ * Whether the key was fetched from a keyspace that has since been replaced by the one with this id.
+ * That may be a copy, with the values of the other but not its receipts.
+ */
+function isOfOtherKeyspace(
+  { core }: Call,
+  { key, base }: Pick<KeyState, 'key' | 'base'>,
+  id: number,
+): boolean {
+  if (id === 0 || peekContext(base.context) === undefined) return false
+  const context = decodeContext(keyspaceId(id), key, base.context)
+  // An incarnation starts with the id of its cluster. The context of a key without versions has none.
+  const { clusterId = '' } = core.dispatcher
+  return (
+    context === undefined || (context.timestamp > 0 && !context.incarnation.startsWith(clusterId))
+  )
 }
 
 /** Calls `send` for parts of `items`, each of which is in one keyspace and fits in a response. */
@@ -97,5 +135,13 @@ function baseOf(row: WireRow): Base {
   const context = new Uint8Array(row.context ?? [])
   // The row of an expired value still has its expiry.
   const expiry = value === undefined ? 0 : (row.expiry ?? 0)
-  return { value, expiry, timestamp, context, ownAt: 0, createdBy: timestamp }
+  return {
+    value,
+    expiry,
+    timestamp,
+    context,
+    ownAt: 0,
+    createdBy: timestamp,
+    author: row.author || undefined,
+  }
 }

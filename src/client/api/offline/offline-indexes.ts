@@ -1,56 +1,57 @@
 /**
- * An array index in a patch means the element that the session saw there. If another writer has
- * turned [a, b] into [z, a, b], a redo of `/1/qty` must therefore change `/2/qty`. As in a merge,
- * an object is recognized by its id, and any other element by its content. A step whose element
- * cannot be recognized fails.
+ * Adapts a patch to the stored document. An array index means the element that the session saw
+ * there. If another writer has turned [a, b] into [z, a, b], a redo of `/1/qty` must therefore
+ * change `/2/qty`. As in a merge, an object is recognized by its id, and any other element by its
+ * content. A step is refused if its element cannot be recognized, or if it would overwrite a change
+ * of the other writer that a merge would keep.
  */
-import { RingKvError } from '../../../base/errors.ts'
-import { keyText, type Key } from '../../../base/ids.ts'
+import { givenOrder, type LocationStep } from '../../../versions/json/field-order.ts'
 import { ID, idOf } from '../../../versions/json/merge-arrays.ts'
 import { JsonNode } from '../../../versions/json/node.ts'
 import type { PatchStep } from '../../../versions/json/patch-steps.ts'
 import { applyPatch } from '../../../versions/json/patch.ts'
-import { inMatchingOrder, rulesBelow, type PathRule } from '../../../versions/json/rules.ts'
-import { describePath } from '../../../versions/json/text.ts'
+import { inMatchingOrder, rulesBelow } from '../../../versions/json/rules.ts'
 import type { Value } from '../../../versions/value.ts'
 import type { Contents } from './offline-log.ts'
+import { Refusal, type RedoRules } from './offline-rules.ts'
 
 type Path = readonly string[]
 
 /** The texts of the session's document and of the stored one, before the same step. */
 type Documents = readonly [mine: string, theirs: string]
 
+/** The operations that do away with the value at their path. */
+const OVERWRITES = ['add', 'replace', 'remove', 'move', 'copy']
+/** The rules under which a value is not merged part by part. */
+const WHOLE_RULES = ['lww', 'atomic', 'max']
+
 /**
- * The steps, with the indexes that their elements have in `stored`.
+ * The steps, with the indexes that their elements have in `stored`, and without those that a later
+ * edit of a field with the rule `lww` has superseded.
  * @param seen what the steps were applied to
- * @throws RingKvError PATCH_FAILED
+ * @throws Refusal
  */
 export function withStoredIndexes(
-  key: Key,
   steps: readonly PatchStep[],
   seen: Pick<Contents, 'value' | 'digest'>,
   stored: Value | undefined,
-  rules: readonly PathRule[],
+  rules: RedoRules,
 ): readonly PatchStep[] {
-  const last = steps.findLastIndex(({ path, from }) => [...path, ...from].some(isIndex))
   let documents = documentsOf(seen.value, stored)
-  return steps.map((step, at) => {
+  return steps.flatMap((step, at) => {
     // After a step that fails, the patch reports that step.
-    if (documents === undefined || at > last) return step
-    const find = (path: Path, within: Documents, op: PatchStep['op']): Path => {
-      const found = seen.digest === undefined ? storedPath(path, within, op, rules) : undefined
-      if (found !== undefined) return found
-      const problem = 'another writer has removed the element, or it can no longer be recognized'
-      const place = `operation ${at} (${step.op} at ${describePath(path)})`
-      throw new RingKvError('PATCH_FAILED', `key "${keyText(key)}": ${place}: ${problem}`)
-    }
-    const from = find(step.from, documents, 'remove')
+    if (documents === undefined) return step
+    if (seen.digest !== undefined && [...step.path, ...step.from].some(isIndex))
+      throw new Refusal('BASE_GONE')
+    if (documents[0] === documents[1] && seen.digest === undefined) return step
+    const from = storedPath(step.from, documents, { ...step, op: 'test' }, rules)!
     // The target of a move is a position in the document without its source.
     const isMove = step.op === 'move' && from.length > 0
     const rest = isMove ? patched(documents, removal(step.from), removal(from)) : documents
-    const next = { ...step, from, path: rest ? find(step.path, rest, step.op) : step.path }
-    if (at < last && step.op !== 'test') documents = patched(documents, step, next)
-    return next
+    const path = rest ? storedPath(step.path, rest, step, rules) : step.path
+    const next = path && { ...step, from, path }
+    if (at < steps.length - 1 && step.op !== 'test') documents = patched(documents, step, next)
+    return next ?? []
   })
 }
 
@@ -70,35 +71,62 @@ export function identityTests({ path }: PatchStep, document: JsonNode): PatchSte
   return tests
 }
 
-/** Undefined if an element on the path cannot be recognized. */
+/** Undefined if a later edit has superseded the step. */
 function storedPath(
   path: Path,
   documents: Documents,
-  op: PatchStep['op'],
-  given: readonly PathRule[],
+  step: PatchStep,
+  given: RedoRules,
 ): Path | undefined {
-  if (!path.some(isIndex)) return path
+  const { op } = step
+  if (given.paths === undefined) throw new Refusal('INCOMPATIBLE')
   const found = [...path]
+  const location: LocationStep[] = []
   let [mine, theirs] = documents.map((text): JsonNode | undefined => new JsonNode(text))
-  let rules = inMatchingOrder(given)
+  let rules = inMatchingOrder(given.paths)
   for (const [depth, name] of path.entries()) {
-    if (mine === undefined || theirs === undefined || mine.text === theirs.text) break
-    if (isIndex(name) && mine.isArray !== theirs.isArray) return undefined
-    if (isIndex(name) && mine.isArray) {
-      const rule = rules.find((each) => each.path.length === depth && each.kind === 'key')
-      const arrays = new Arrays(mine.elements(), theirs.elements(), rule?.name ?? ID)
+    if (mine === undefined || theirs === undefined || mine.text === theirs.text) return found
+    const rule = rules.find((each) => each.path.length === depth)
+    const isWhole = op !== 'test' && rule !== undefined && WHOLE_RULES.includes(rule.kind)
+    if (isWhole || mine.isArray !== theirs.isArray) throw overlap()
+    if (mine.isArray && theirs.isArray) {
+      const idName = rule?.kind === 'key' ? rule.name : ID
+      const arrays = new Arrays(mine.elements(), theirs.elements(), idName)
       const isLast = depth === path.length - 1
-      const index =
-        isLast && (op === 'add' || op === 'move' || op === 'copy')
-          ? arrays.gap(Number(name))
-          : arrays.element(Number(name), isLast && op === 'increment')
-      if (index === undefined) return undefined
+      const isGap = isLast && (op === 'add' || op === 'move' || op === 'copy')
+      if (isLast && op === 'add' && arrays.wouldRepeat(step.value, rule?.kind === 'set'))
+        throw overlap()
+      if (!isIndex(name)) return found
+      const index = isGap
+        ? arrays.gap(Number(name))
+        : arrays.element(Number(name), isLast && op === 'increment')
+      if (index === undefined) throw overlap()
       found[depth] = String(index)
+      if (isGap) return found
       ;[mine, theirs] = [arrays.mine[Number(name)], arrays.theirs[index]]
-    } else [mine, theirs] = [memberOf(mine, name), memberOf(theirs, name)]
+      location.push({ name: idName, id: idOf(mine!, idName, { steps: 0 }) ?? '' })
+    } else {
+      ;[mine, theirs] = [memberOf(mine, name), memberOf(theirs, name)]
+      location.push(name)
+    }
     rules = rulesBelow(rules, depth, name)
   }
-  return found
+  if (!OVERWRITES.includes(op) || mine?.text === theirs?.text) return found
+  const isAssignment = op === 'add' || op === 'replace'
+  if (isAssignment && step.value === mine?.text) return undefined
+  const kind = rules.find((each) => each.path.length === path.length)?.kind
+  if (kind === 'lww' && theirs !== undefined && isAssignment) {
+    const later = givenOrder(given.fields).laterSide(location, theirs.text, undefined)
+    if (later !== undefined) return later === 'mine' ? found : undefined
+  }
+  const areScalars = [mine, theirs].every((side) => (side?.height ?? 0) === 0)
+  const hasLines = given.text && theirs?.text.includes('\\n') === true
+  if (areScalars && !hasLines && given.mayWin && kind === undefined) return found
+  throw overlap()
+}
+
+function overlap(): Refusal {
+  return new Refusal('OVERLAPPING_EDITS')
 }
 
 /** Two versions of an array. Methods take an index of `mine`, and return one of `theirs`. */
@@ -111,6 +139,16 @@ class Arrays {
     this.mine = mine
     this.theirs = theirs
     this.idName = idName
+  }
+
+  /** Whether only `theirs` has an element with the id of this one or, in a set, an equal one. */
+  wouldRepeat(text: string, isSet: boolean): boolean {
+    const identityOf = (node: JsonNode) =>
+      isSet ? node.text : idOf(node, this.idName, { steps: 0 })
+    const identity = identityOf(new JsonNode(text))
+    if (identity === undefined) return false
+    const [own, other] = this.indexesOf((node) => identityOf(node) === identity)
+    return own.length === 0 && other.length > 0
   }
 
   /** The position for an insertion: at the same end, or beside the same neighbor. */
@@ -159,9 +197,9 @@ function isSubsequence(part: readonly JsonNode[], whole: readonly JsonNode[]): b
 }
 
 /** Undefined if a step fails. */
-function patched(documents: Documents, mine: PatchStep, theirs: PatchStep): Documents | undefined {
+function patched(documents: Documents, mine: PatchStep, theirs?: PatchStep): Documents | undefined {
   const own = applyPatch(documents[0], [mine], Infinity)
-  const other = applyPatch(documents[1], [theirs], Infinity)
+  const other = applyPatch(documents[1], theirs ? [theirs] : [], Infinity)
   if (own.kind !== 'edited' || other.kind !== 'edited') return undefined
   return documentsOf(own.value, other.value)
 }

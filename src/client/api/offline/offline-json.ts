@@ -113,12 +113,20 @@ function makeSchema() {
       value: value.optional(),
       delta: delta.optional(),
       expiry: count.optional(),
+      ttl: count.optional(),
       ...logged,
     })
     .refine((one) => [one.value, one.delta, one.digest].filter(Boolean).length === 1)
   const key = z.strictObject({
     ...name,
-    base: z.strictObject({ ...version, digest, ownAt: count, createdBy: count }),
+    base: z.strictObject({
+      ...version,
+      digest,
+      ownAt: count,
+      createdBy: count,
+      author: z.string().optional(),
+      isExpiryUnseen: flag,
+    }),
     log: z.array(z.discriminatedUnion('op', [put, ...relative(logged)])),
     options: z.strictObject({ onConflict, merge, lacksKeyspace: flag }),
   })
@@ -249,13 +257,13 @@ type KeyJson = Exported['keys'][number]
 
 /** Members have a fixed order, so that an import exports the same text. */
 function keyJson({ keyspace, key, base, log, options }: KeyState): KeyJson {
-  const { timestamp, expiry, digest, ownAt, createdBy } = base
+  const { timestamp, expiry, digest, ownAt, createdBy, author, isExpiryUnseen } = base
   const [value, context] = [valueJson(base.value), base64Of(base.context)]
   const { onConflict, merge, lacksKeyspace } = options
   return {
     keyspace,
     key: base64Of(keyBytes(key)),
-    base: { timestamp, context, value, digest, expiry, ownAt, createdBy },
+    base: { timestamp, context, value, digest, expiry, ownAt, createdBy, author, isExpiryUnseen },
     log: log.map(editJson),
     options: { onConflict, merge, lacksKeyspace },
   }
@@ -266,8 +274,8 @@ function editJson(edit: LoggedEdit): KeyJson['log'][number] {
   const id = { writer, sequence, date, since, followsExpiry, digest, older }
   switch (edit.op) {
     case 'put': {
-      const { op, value, delta, expiry } = edit
-      return { op, value: value && valueJson(value), delta, expiry, ...id }
+      const { op, value, delta, expiry, ttl } = edit
+      return { op, value: value && valueJson(value), delta, expiry, ttl, ...id }
     }
     case 'delete':
       return { op: edit.op, ...id }

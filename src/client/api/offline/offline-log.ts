@@ -26,6 +26,7 @@ import { valueBytes, valuesEqual } from '../../../versions/value-codec.ts'
 import type { Value } from '../../../versions/value.ts'
 import { EMPTY_CLOCK } from '../../../versions/vector-clock.ts'
 import type { Policy, VectorClock, WriteOutcome } from '../../../versions/version.ts'
+import { untypedValue, type Value as ShownValue } from '../../wire/values.ts'
 import type { MergeRules } from '../options/options.ts'
 import { edited } from '../transactions/overlay.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
@@ -56,6 +57,10 @@ export interface Base extends Contents {
   readonly ownAt: number
   /** The time by which the value had been created. */
   readonly createdBy: number
+  /** Who wrote the version; undefined if that is not known. */
+  readonly author?: string | undefined
+  /** Another writer has set the expiry, and the program has not fetched the key since. */
+  readonly isExpiryUnseen?: true | undefined
 }
 
 /** It has either `value`, or `delta` against the value before it, or the `digest` of its edit. */
@@ -65,6 +70,8 @@ export interface Put {
   readonly delta?: Delta | undefined
   /** Undefined = that of the value before it. */
   readonly expiry?: number | undefined
+  /** In microseconds. Set until the expiry has been checked against the cluster's time. */
+  readonly ttl?: number | undefined
 }
 
 export type Operation = Put | { readonly op: 'delete' } | Edit
@@ -136,6 +143,12 @@ export function idOf({ keyspace, key }: KeyName): string {
 
 export function unedited({ keyspace, key }: KeyName, base: Base): KeyState {
   return { keyspace, key, base, log: [], local: base, options: {}, inDoubt: 0 }
+}
+
+/** `head` as the base that follows `base` without a fetch. */
+export function following(base: Base, head: Base): Base {
+  const isUnseen = head.expiry > 0 && (head.expiry !== base.expiry || base.isExpiryUnseen === true)
+  return { ...head, isExpiryUnseen: isUnseen || undefined }
 }
 
 /** Moves the edits that the receipts cover into the base. */
@@ -253,6 +266,18 @@ export function digestText(value: Value): string {
   return digestOf(value).toString('hex')
 }
 
+/** A copy that the program may modify. */
+export function ownValue(value: Value | undefined): ShownValue | undefined {
+  return untypedValue(value && copyOf(value))
+}
+
+/** Shares no bytes with `value`, which the program may hold and modify. */
+export function copyOf<Typed extends Value>(value: Typed): Typed {
+  if (value.type === 'list')
+    return { type: 'list', value: value.value.map(copyOf) } as unknown as Typed
+  return value.type === 'bytes' ? { ...value, value: new Uint8Array(value.value) } : value
+}
+
 function hasValue({ value, digest }: Contents): boolean {
   return value !== undefined || digest !== undefined
 }
@@ -297,6 +322,6 @@ function withDigests({ key, base, log }: KeyState): readonly LoggedEdit[] {
 /** A put of the whole `value`, with the identity and the dates of `edit`. */
 export function withValue(edit: LoggedEdit, value: Value | undefined): LoggedEdit & Put {
   const { writer, sequence, date, since, followsExpiry, older } = edit
-  const expiry = edit.op === 'put' ? edit.expiry : undefined
-  return { op: 'put', value, expiry, writer, sequence, date, since, followsExpiry, older }
+  const { expiry, ttl } = edit.op === 'put' ? edit : ({} as Partial<Put>)
+  return { op: 'put', value, expiry, ttl, writer, sequence, date, since, followsExpiry, older }
 }

@@ -5,7 +5,6 @@
  */
 import { hasCode } from '../../../base/errors.ts'
 import { slicesOf } from '../../../base/iterators.ts'
-import { NEWEST_RULES } from '../../../migrations/shard-entries.ts'
 import {
   EDIT_TIMES_BYTES_MAX,
   fieldsBytes,
@@ -18,14 +17,14 @@ import {
   type TimeSpan,
 } from '../../../versions/json/field-order.ts'
 import { LastChanges } from '../../../versions/json/last-changes.ts'
-import { parseRules } from '../../../versions/json/rules.ts'
-import { mergeValues } from '../../../versions/merge.ts'
+import type { PathRule } from '../../../versions/json/rules.ts'
 import type { Value } from '../../../versions/value.ts'
 import { EMPTY_CLOCK, greatestCounter } from '../../../versions/vector-clock.ts'
 import type { MergeRules } from '../options/options.ts'
 import { beginSnapshot, readVersions, type Call } from './offline-fetch.ts'
 import { HistoryReader, type PastVersion } from './offline-history.ts'
 import { after, clockOf, idOf, type Base, type Contents, type KeyState } from './offline-log.ts'
+import { mergeLocally, pathsOf } from './offline-rules.ts'
 
 /** The search of one key's history ends after this many versions, or bytes of documents. */
 const VERSIONS_MAX = 10_000
@@ -74,24 +73,25 @@ export async function findOrders(
   })
   if (heads === undefined) return orders
   for (const some of slicesOf(ruled, KEYS_AT_ONCE)) {
-    const searches = some.map(async (edit) => {
-      const id = idOf(edit.state)
-      orders.set(id, await findOrder(call, edit, heads.get(id)!, at))
+    const searches = some.map(async ({ state, rules, stored }) => {
+      const id = idOf(state)
+      orders.set(id, await findOrder(call, state, pathsOf(rules, stored), heads.get(id)!, at))
     })
     await Promise.all(searches)
   }
   return orders
 }
 
-async function findOrder(
+export async function findOrder(
   call: Call,
-  edit: RuledEdit,
+  state: KeyState,
+  paths: readonly PathRule[] | undefined,
   head: Base,
   now: number,
 ): Promise<FoundOrder> {
-  const { state } = edit
   const { timestamp } = head
-  const contested = timestamp === state.base.timestamp ? [] : contestedFields(edit, head)
+  const isRuled = timestamp !== state.base.timestamp && paths?.some(({ kind }) => kind === 'lww')
+  const contested = isRuled ? contestedFields(state, paths!, head) : []
   const mine = myChanges(state, contested, now)
   if (mine.size === 0) return { timestamp, fields: [] }
   const theirs = await theirChanges(new HistoryReader(call, state), state, head, mine)
@@ -111,15 +111,10 @@ async function findOrder(
 }
 
 /** Runs the merge that the store will run, and notes the fields that it asks about. */
-function contestedFields({ state, rules, stored }: RuledEdit, head: Base): Contested[] {
+function contestedFields(state: KeyState, paths: readonly PathRule[], head: Base): Contested[] {
   const fields: Contested[] = []
-  mergeValues(state.base.value, head.value, state.local.value, {
-    text: false,
-    mineIsHigher: true,
-    evaluation: NEWEST_RULES,
-    mergesCreations: true,
-    valueByteLimit: Infinity,
-    paths: [rules, stored].flatMap((each) => parseRules(Object.entries(each))),
+  const rules = { text: false, paths, fields: [] }
+  mergeLocally(state.base.value, head.value, state.local.value, rules, {
     fieldOrder: {
       covers: () => true,
       laterSide(location, theirs, unchanged) {

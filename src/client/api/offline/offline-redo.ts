@@ -1,31 +1,29 @@
 /**
- * Replays the log of a key on its stored version. Edits keep their identities and dates.
+ * Replays the log of a key on its stored version. Edits keep their identities and dates. The result
+ * has every change that only the other side made, or else the redo is refused.
  *
  * | the edit | becomes |
  * | --- | --- |
- * | an increment, list edit or delete | itself |
- * | a patch | itself, with the indexes that its elements now have (offline-indexes.ts) |
- * | a patch that `needsDocument`, which is gone | a put of the whole document, with its TTL |
- * | a put | a put of its merge with the stored value, in which it wins what clashes |
- * | a put after a delete or an assumed expiry | itself, because it has not changed a value |
+ * | an increment, append or prepend | itself |
+ * | a removal from a list | itself, unless the other side has added one of its elements |
+ * | a patch | itself, adapted to the stored document (offline-indexes.ts), or else like a put |
+ * | a put or merge patch | its merge with the stored value, in which it wins the scalars that clash |
+ * | a delete, or a put after an assumed expiry | itself, unless a list or document has changed |
  * | a put whose TTL has passed | nothing, like the edits that expired with it |
  *
  * Each put is merged on its own, since an earlier commit may still store any prefix of the log.
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { keyText } from '../../../base/ids.ts'
-import { NEWEST_RULES } from '../../../migrations/shard-entries.ts'
 import { hasPassed } from '../../../versions/expiry.ts'
-import { parseRules, type PathRule } from '../../../versions/json/rules.ts'
-import { mergeValues } from '../../../versions/merge.ts'
-import type { Value } from '../../../versions/value.ts'
+import type { Scalar, Value } from '../../../versions/value.ts'
 import { edited } from '../transactions/overlay.ts'
-import { withMyElements } from './offline-elements.ts'
 import { withStoredIndexes } from './offline-indexes.ts'
 import {
   after,
   appended,
   digestText,
+  following,
   isOverwrite,
   isSameValue,
   replay,
@@ -38,47 +36,37 @@ import {
   type LoggedEdit,
 } from './offline-log.ts'
 import { needsDocument, testsOf } from './offline-patches.ts'
-import type { RedoRules } from './offline-rules.ts'
+import { mergeLocally, Refusal, type RedoRules } from './offline-rules.ts'
 
 /**
- * Throws as the server would if an edit does not apply.
+ * Throws a `Refusal`, or as the server would if an edit does not apply.
  * @param head the version at `now`, which has none of the edits
  */
-export function redone(
-  state: KeyState,
-  head: Base,
-  now: number,
-  given: RedoRules = { text: false, rules: [] },
-): KeyState {
+export function redone(state: KeyState, head: Base, now: number, rules: RedoRules): KeyState {
   const { key, base } = state
   if (state.log.length === 0) return unedited(state, head)
   const log = state.log.map((edit) => ({ ...edit, since: now }))
-  const lastOverwrite = log.findLastIndex(isOverwrite)
-  // Patches end with the TTL of the document that they restore. A later put must not inherit it.
-  const keepsTtl =
-    lastOverwrite < 0 && head.value === undefined && needsDocument(log[0]!, base.value)
-  const dropped = expiredCount(log, keepsTtl ? base.expiry : 0, now)
+  const dropped = expiredCount(log, now)
   // A put that has expired ends only the version that it has seen, and not an equal one.
   const mayStay = dropped < log.length || head.timestamp === Math.max(base.timestamp, base.ownAt)
   const isUnchanged = mayStay && !base.digest && isSameValue(base.value, head.value)
+  const start = following(base, head)
   if (isUnchanged && base.expiry === head.expiry && startOf(base, log) !== 'expired')
-    return { ...state, base: head, log }
-  const paths = given.rules.flatMap((rules) => parseRules(Object.entries(rules)))
-  const steps = withStoredIndexes(key, testsOf(state), { value: base.value }, head.value, paths)
+    return { ...state, base: start, log }
+  const steps = withStoredIndexes(testsOf(state), { value: base.value }, head.value, rules)
   if (steps.length > 0) edited(keyText(key), head.value, { op: 'patch', steps })
+  if (dropped === log.length) return unedited(state, start)
 
-  if (dropped === log.length && keepsTtl)
-    throw new RingKvError('PATCH_FAILED', `key "${keyText(key)}": the patched document has expired`)
-  if (dropped === log.length) return unedited(state, head)
+  const replacedAt = replacementIndex(log, dropped)
+  if (replacedAt >= 0) checkReplacement(base, head, log[replacedAt]!, rules)
+  const lastOverwrite = log.findLastIndex(isOverwrite)
   const inDoubt = Math.max(0, state.inDoubt - dropped)
-  let next: KeyState = { ...state, base: head, local: head, log: [], inDoubt }
+  let next: KeyState = { ...state, base: start, local: start, log: [], inDoubt }
   let contents = replay(key, base, log.slice(0, dropped))
-  let isNewValue = false
   for (const [at, logged] of log.entries()) {
     if (at < dropped) continue
     const before = contents
     contents = after(key, before, logged)
-    isNewValue ||= logged.followsExpiry === true || logged.op === 'delete'
     const older = logged.older && { firstDate: logged.older.firstDate }
     const edit = { ...logged, followsExpiry: undefined, older }
     if (logged.followsExpiry && edit.op === 'put') {
@@ -86,45 +74,46 @@ export function redone(
       const { writer, sequence, date } = edit
       next = appended(next, { op: 'delete', writer, sequence, date, since: now, older })
     }
-    const seen = logged.followsExpiry ? { value: undefined } : before
-    const restores = next.local.value === undefined && needsDocument(edit, seen.value)
-    const isReplayed = edit.op !== 'put' && !restores
-    if (isReplayed && (edit.digest === undefined || next.local.digest === undefined)) {
+    const seen = logged.followsExpiry ? { value: undefined, expiry: 0 } : before
+    const merge = (): Value => mergedPut(state, seen, next.local.value, contents.value!, rules)
+    if (edit.op !== 'put' && (edit.digest === undefined || next.local.digest === undefined)) {
       try {
-        const moved = edit.op === 'patch' && {
-          steps: withStoredIndexes(key, edit.steps, seen, next.local.value, paths),
+        const own = appended(next, { ...adapted(edit, seen, next.local, rules), digest: undefined })
+        // A merge patch replaces arrays whole, so only a merge shows what it would overwrite.
+        const isChecked = edit.op === 'mergePatch' && next.local.value && !(older && seen.digest)
+        if (isChecked && contents.digest !== undefined) throw new Refusal('BASE_GONE')
+        if (!isChecked || isSameValue(own.local.value, merge())) {
+          next = own
+          continue
         }
-        next = appended(next, { ...edit, ...moved, digest: undefined })
-        continue
       } catch (error) {
+        if (!(error instanceof RingKvError || error instanceof Refusal)) throw error
         // An edit that a put or delete has replaced must not block it, and goes on as a put.
-        if (at > lastOverwrite || !(error instanceof RingKvError)) throw error
+        if (at > lastOverwrite && !(error instanceof Refusal && onlyAssigns(edit))) throw error
       }
     }
     if (contents.digest !== undefined) {
       next = appended(next, edit)
       continue
     }
-    const mine = contents.value!
-    const theirs = next.local.value
-    const put = withValue(edit, mine)
-    if (isNewValue || theirs === undefined) {
-      next = appended(next, restores && keepsTtl ? { ...put, expiry: contents.expiry } : put)
+    const put = withValue(edit, contents.value)
+    if (replacedAt >= 0) {
+      next = appended(next, put)
       continue
     }
-    const value = mergedPut(state, before, theirs, mine, { text: given.text, paths })
-    // As in a merge, the stored TTL stays unless the put has changed it, or replaces the value that
-    // another writer has created.
-    const isOwnValue = before.value === undefined && value === mine
-    const expiry = contents.expiry === before.expiry && !isOwnValue ? undefined : put.expiry
+    const value = merge()
+    // As in a merge, the stored TTL stays unless the put sets one, or removes the one that it saw.
+    const isKept =
+      contents.expiry === seen.expiry || (put.expiry === 0 && next.local.expiry !== seen.expiry)
+    const expiry = isKept && next.local.value !== undefined ? undefined : put.expiry
     next = appended(next, { ...put, value, expiry })
   }
   return next
 }
 
-/** The number of leading edits that have ended with `firstExpiry`, or the TTL of a put. */
-function expiredCount(log: readonly LoggedEdit[], firstExpiry: number, now: number): number {
-  let [count, expiry] = [0, firstExpiry]
+/** The number of leading edits that have ended with the TTL of a put. */
+function expiredCount(log: readonly LoggedEdit[], now: number): number {
+  let [count, expiry] = [0, 0]
   for (const [at, edit] of log.entries()) {
     if (edit.followsExpiry && expiry > 0) count = at
     if (edit.followsExpiry || edit.op === 'delete') expiry = 0
@@ -133,27 +122,72 @@ function expiredCount(log: readonly LoggedEdit[], firstExpiry: number, now: numb
   return hasPassed(expiry, now) ? log.length : count
 }
 
-/** `theirs` with the change from `before` to `mine`. Where both have changed, `mine` wins. */
+/** The first edit from `from` on that does away with the stored value; -1 if none does. */
+function replacementIndex(log: readonly LoggedEdit[], from: number): number {
+  let isEmpty = false
+  return log.findIndex(({ op, followsExpiry }, at) => {
+    if (at < from) return false
+    isEmpty ||= followsExpiry === true
+    return op === 'delete' || (op === 'put' && isEmpty)
+  })
+}
+
+function checkReplacement(base: Base, head: Base, edit: LoggedEdit, rules: RedoRules): void {
+  if (head.value === undefined) return
+  const isSeen = edit.op === 'delete' && !edit.followsExpiry && hasValueOf(base, head.value)
+  if (!isSeen && (hasParts(head.value, rules) || !rules.mayWin)) throw new Refusal('INCOMPATIBLE')
+}
+
+/** An edit other than a put, as it applies to `stored`. It was made on `seen`. */
+function adapted(edit: LoggedEdit, seen: Contents, stored: Contents, rules: RedoRules): LoggedEdit {
+  if (stored.value === undefined && needsDocument(edit, seen.value))
+    throw new Refusal('INCOMPATIBLE')
+  if (edit.op === 'patch')
+    return { ...edit, steps: withStoredIndexes(edit.steps, seen, stored.value, rules) }
+  if (edit.op !== 'remove' || seen.digest !== undefined || edit.older) return edit
+  const countIn = ({ value }: Contents, element: Scalar): number =>
+    value?.type === 'list' ? value.value.filter((each) => isSameValue(each, element)).length : 0
+  if (edit.elements.some((element) => countIn(stored, element) > countIn(seen, element)))
+    throw new Refusal('OVERLAPPING_EDITS')
+  return edit
+}
+
+/** Whether a put of its result means the same. Later commits need its increments and tests. */
+function onlyAssigns(edit: LoggedEdit): boolean {
+  if (edit.op !== 'patch' || edit.older !== undefined) return false
+  return edit.steps.every(({ op }) => op !== 'increment' && op !== 'test')
+}
+
+/** `theirs` with the change from `before` to `mine`. */
 function mergedPut(
-  { base }: KeyState,
+  { base, log }: KeyState,
   before: Contents,
-  theirs: Value,
+  theirs: Value | undefined,
   mine: Value,
-  { text, paths }: { readonly text: boolean; readonly paths: readonly PathRule[] },
+  rules: RedoRules,
 ): Value {
-  // `theirs` has a part of the change, which must not count twice. Only fields can be told apart.
+  // `theirs` has a part of the change that cannot be told from the changes of others.
   const isPartlyStored = base.digest !== undefined && before.digest !== undefined
-  if (isPartlyStored && (mine.type !== 'json' || digestText(theirs) === base.digest)) return mine
-  if (isSameValue(before.value, theirs)) return mine
-  const result = mergeValues(before.value, theirs, mine, {
-    text,
-    paths: isPartlyStored ? [] : paths,
-    mineIsHigher: true,
-    mineWinsFields: true,
+  if (isPartlyStored ? theirs && hasValueOf(base, theirs) : isSameValue(before.value, theirs))
+    return mine
+  if (theirs === undefined) throw new Refusal('INCOMPATIBLE')
+  const result = mergeLocally(isPartlyStored ? 'gone' : before.value, theirs, mine, rules, {
+    mineWinsFields: rules.mayWin,
     mergesCreations: base.context.length > 0 || mine.type === 'json',
-    evaluation: NEWEST_RULES,
-    valueByteLimit: Infinity,
   })
   if (result.kind === 'merged') return result.value!
-  return withMyElements(before.value, theirs, mine, text) ?? mine
+  // A counter that both sides have started holds the increments of each.
+  const isCount = before.value === undefined && log.some(({ op }) => op === 'increment')
+  const isWhole = !hasParts(theirs, rules) && !(before.value && hasParts(before.value, rules))
+  if (isWhole && rules.mayWin && !isCount && result.reason !== 'OVERFLOW') return mine
+  throw new Refusal(result.reason, result.detail)
+}
+
+/** Whether two sides can change different parts of it. */
+function hasParts({ type, value }: Value, { text }: RedoRules): boolean {
+  return type === 'list' || type === 'json' || (type === 'string' && text && value.includes('\n'))
+}
+
+function hasValueOf({ value, digest }: Contents, stored: Value): boolean {
+  return digest === undefined ? isSameValue(value, stored) : digestText(stored) === digest
 }

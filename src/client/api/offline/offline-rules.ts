@@ -1,12 +1,20 @@
 /** Looks up the merge rules and the policy that the cluster will apply to offline edits. */
+import { hasCode } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
-import { NEWER_RULES } from '../../../versions/json/rules.ts'
-import type { Policy } from '../../../versions/version.ts'
+import { NEWEST_RULES } from '../../../migrations/shard-entries.ts'
+import { givenOrder, type OrderedField } from '../../../versions/json/field-order.ts'
+import { NEWER_RULES, parseRules, type PathRule } from '../../../versions/json/rules.ts'
+import { unmergeable, type MergeResult } from '../../../versions/merge-result.ts'
+import { mergeValues, type MergeBase } from '../../../versions/merge.ts'
+import type { MergeRules as MergeSettings } from '../../../versions/types/type.ts'
+import type { Value } from '../../../versions/value.ts'
+import { greatestCounter } from '../../../versions/vector-clock.ts'
+import type { ConflictReason, ExplanationDetail, Policy } from '../../../versions/version.ts'
 import { decodeUsableRules } from '../options/document-options.ts'
 import { decodePolicy, type MergeRules } from '../options/options.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
 import { read, type Call } from './offline-fetch.ts'
-import { idOf, type KeyState } from './offline-log.ts'
+import { clockOf, idOf, isOverwrite, type Base, type KeyState } from './offline-log.ts'
 import { withCounters } from './offline-patches.ts'
 
 /** The stored rules of each key; none outside a collection. */
@@ -27,32 +35,80 @@ export function readStoredRules(call: Call, keys: readonly KeyName[]): Promise<M
   })
 }
 
+/** In the order of their precedence; undefined if one is from a later release. */
+export function pathsOf(...all: MergeRules[]): PathRule[] | undefined {
+  try {
+    return all.flatMap((rules) => parseRules(Object.entries(rules)))
+  } catch (error) {
+    if (hasCode(error, 'INVALID_ARGUMENT')) return undefined
+    throw error
+  }
+}
+
 /** How the commit of a key would merge it. */
 export interface RedoRules {
   /** Whether strings merge line by line. */
   readonly text: boolean
-  /** In the order of their precedence. */
-  readonly rules: readonly MergeRules[]
+  /** See `pathsOf`. */
+  readonly paths: readonly PathRule[] | undefined
+  /** The fields with the rule `lww` whose order is known. */
+  readonly fields: readonly OrderedField[]
+  /** False if the policy is `lww`, and the stored version may be the later edit. */
+  readonly mayWin: boolean
 }
 
-/** The rules for each key whose log has a put or patch, by `idOf`. */
+/** The session cannot combine its edits with the stored value without a guess. */
+export class Refusal extends Error {
+  readonly reason: ConflictReason
+  readonly detail: ExplanationDetail | undefined
+
+  constructor(reason: ConflictReason, detail?: ExplanationDetail) {
+    super(reason)
+    this.reason = reason
+    this.detail = detail
+  }
+}
+
+/** The rules for each of `states`, without the order of fields. */
 export async function readRedoRules(
   call: Call,
   states: readonly KeyState[],
-): Promise<Map<string, RedoRules>> {
-  const ruled = states.filter(({ log }) => log.some(({ op }) => op === 'put' || op === 'patch'))
-  const stored = await readStoredRules(call, ruled)
-  const found = ruled.map(async (state, at) => {
-    const { options, tried, local } = state
-    const given = options.onConflict ?? tried?.onConflict
+  heads: ReadonlyMap<string, Base>,
+): Promise<RedoRules[]> {
+  const stored = await readStoredRules(call, states)
+  const found = states.map(async (state, at) => {
+    const { options, tried, local, log } = state
+    const assigns = local.value?.type === 'json' || log.some(isOverwrite)
     const policy =
-      given ?? (local.value?.type === 'string' ? await readPolicy(call, state) : 'auto')
+      options.onConflict ?? tried?.onConflict ?? (assigns ? await readPolicy(call, state) : 'auto')
     // A put may stand for patches before it, if the log has dropped their values.
     const own = withCounters(state, options.merge ?? tried?.merge ?? {}, stored[at]!)
-    const rules = [own, stored[at]!]
-    return [idOf(state), { text: policy === 'text', rules }] as const
+    const isLater = (log.at(-1)?.date ?? 0) > greatestCounter(clockOf(heads.get(idOf(state))!))
+    const paths = pathsOf(own, stored[at]!)
+    return { text: policy === 'text', paths, fields: [], mayWin: policy !== 'lww' || isLater }
   })
-  return new Map(await Promise.all(found))
+  return Promise.all(found)
+}
+
+/** The merge that the store would run. */
+export function mergeLocally(
+  base: MergeBase,
+  theirs: Value | undefined,
+  mine: Value | undefined,
+  { text, paths, fields }: Omit<RedoRules, 'mayWin'>,
+  settings: Partial<MergeSettings>,
+): MergeResult {
+  if (paths === undefined && mine?.type === 'json') return unmergeable('INCOMPATIBLE')
+  return mergeValues(base, theirs, mine, {
+    text,
+    paths,
+    fieldOrder: givenOrder(fields),
+    mineIsHigher: true,
+    mergesCreations: true,
+    evaluation: NEWEST_RULES,
+    valueByteLimit: Infinity,
+    ...settings,
+  })
 }
 
 function readPolicy(call: Call, name: KeyName): Promise<Policy | undefined> {

@@ -2,8 +2,8 @@
  * Offline editing. A session caches the versions that it has read, and logs the program's edits
  * (offline-log.ts). It later sends them in one atomic commit (offline-commit.ts). Concurrent
  * changes by other clients are merged key by key, or the whole commit is rejected with an
- * explanation per key. The program then takes the stored version or replays its edits on it
- * (offline-redo.ts), and commits again.
+ * explanation per key. A function of the program then decides each such key (offline-resolve.ts),
+ * for example by replaying the edits on the stored version (offline-redo.ts).
  *
  * Between calls a session is plain data, which `export` and `OfflineSession.import` persist. Each
  * construction and import draws a random writer, and numbers its own edits. Any number of copies
@@ -19,11 +19,12 @@ import type { Random } from '../../../base/random.ts'
 import { WRITER_BYTES } from '../../../model/receipts.ts'
 import { actorProblem } from '../../../versions/actor.ts'
 import { hasPassed } from '../../../versions/expiry.ts'
-import type { Value as TypedValue } from '../../../versions/value.ts'
 import { greatestCounter } from '../../../versions/vector-clock.ts'
 import type { Policy, WriteOutcome } from '../../../versions/version.ts'
+import { onAbort, reasonOf } from '../abort.ts'
 import type { ClientCore } from '../client-core.ts'
 import { isOutcomeUnknown, RESOLVE_ADVICE } from '../../wire/errors.ts'
+import type { Conflict } from '../../wire/conflicts.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 import { documentEdit, encodeRules, type PatchOperation } from '../options/document-options.ts'
 import type { JsonData } from '../../wire/documents.ts'
@@ -37,22 +38,26 @@ import {
   toInt,
   typedScalar,
   typedValue,
-  untypedValue,
+  type AnyValue,
   type AnyValueInput,
   type ScalarInput,
   type Value,
 } from '../../wire/values.ts'
 import { itemsOf, type NonStringIterable } from '../../wire/iterables.ts'
 import type { DurationInput } from '../../wire/times.ts'
-import { OfflineClock } from './offline-clock.ts'
+import { OfflineClock, type Moment } from './offline-clock.ts'
 import { OfflineCommit, type StoredEdits } from './offline-commit.ts'
+import { conflictError, conflictOf, examine, tryRedo } from './offline-conflicts.ts'
 import { beginSnapshot, readVersions, type Call } from './offline-fetch.ts'
 import { canonicalKeyspace, toJson, type OfflineState } from './offline-json.ts'
 import {
   appended,
   clockOf,
+  copyOf,
+  following,
   idOf,
   NO_BASE,
+  ownValue,
   settled,
   unedited,
   valueAt,
@@ -64,9 +69,9 @@ import {
   type Operation,
   type Receipts,
 } from './offline-log.ts'
-import { redone } from './offline-redo.ts'
-import { readRedoRules } from './offline-rules.ts'
-import { offlineKey, readEvidence, receiptExpired, type OfflineKey } from './offline-settle.ts'
+import type { OfflineAnswer, OfflineConflict, Question } from './offline-resolve.ts'
+import { Refusal } from './offline-rules.ts'
+import { offlineKey, receiptExpired, type OfflineKey } from './offline-settle.ts'
 import { OfflineTurns } from './offline-turns.ts'
 
 /** Selects a keyspace. */
@@ -113,7 +118,14 @@ export interface OfflinePutOptions extends OfflineEditOptions {
 /**
  * Options of `commit`. `timeoutMs` applies to the commit, and again to the read that follows it.
  */
-export interface OfflineCommitOptions extends CallOptions {
+export interface OfflineCommitOptions<V = AnyValue> extends CallOptions {
+  /**
+   * Decides each key that conflicts, or whose edits may be stored already. It is called for one key
+   * at a time, and again if that key changes before the answer is stored. Its time counts toward no
+   * timeout, and it holds up no other call. Default: every answer is `later`.
+   */
+  readonly resolve?:
+    ((conflict: OfflineConflict<V>) => OfflineAnswer | PromiseLike<OfflineAnswer>) | undefined
   /** Commit only the edits of these keys. Default: those of all keys, in every keyspace. */
   readonly keys?: OfflineKeys | undefined
   /** The keyspace of `keys`. Default: the session's keyspace. */
@@ -188,6 +200,7 @@ const PUT_KEYS = new KnownKeys<OfflinePutOptions>('the options of an offline put
 const EDIT_KEYS = new KnownKeys<OfflineEditOptions>('the options of an offline edit', EDIT)
 const COMMIT_KEYS = new KnownKeys<OfflineCommitOptions>('the options of commit', {
   ...CALL,
+  resolve: 1,
   keys: 1,
   keyspace: 1,
   onConflict: 1,
@@ -207,6 +220,11 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   private readonly writer: string
   /** That of the writer's last edit. */
   private sequence = 0
+  /**
+   * The keys with edits since the last reading of cluster time, by `idOf`, and when this process
+   * made the first.
+   */
+  private readonly unchecked = new Map<string, Moment | undefined>()
   private readonly turns = new OfflineTurns()
   private clusterId: string | undefined
 
@@ -225,6 +243,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     this.hasKeyspace = options.keyspace !== undefined
     this.clock = new OfflineClock(wallMicros, state?.clock)
     this.keys = new Map(state?.keys.map((each) => [idOf(each), each]))
+    for (const state of this.edited(this.keys.keys())) this.unchecked.set(idOf(state), undefined)
     const seeded = random && Array.from({ length: WRITER_BYTES }, () => random.integer(0, 255))
     this.writer = (seeded ? Buffer.from(seeded) : randomBytes(WRITER_BYTES)).toString('hex')
     this.clusterId = state?.clusterId
@@ -310,10 +329,11 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
 
   /**
    * Replays the pending edits of these keys on their stored versions, except those that are stored
-   * already. Increments, list edits, patches and deletes apply to the stored value. A patch follows
-   * its array elements to their new indexes, and restores a deleted document as a whole. A put is
-   * merged, and wins only where both have changed; if its TTL has passed, it is dropped. Review
-   * the result before committing. A key that fails is left unchanged, and the others are redone.
+   * already. The result keeps every change that only the other side made. This side wins a string
+   * or a number that both changed, unless a rule decides it. A put whose TTL has passed is dropped.
+   * A key that fails is left unchanged, and the others are redone.
+   * @throws `CONFLICT` if that is not possible without a guess, or would undo a deletion. Keep such
+   *   edits for the option `resolve` of `commit`.
    * @throws `TYPE_MISMATCH`, `OVERFLOW` or `PATCH_FAILED` if an edit no longer applies.
    *   `details.keys` lists all such keys (see `isRedoFailed`), for `takeTheirs`.
    * @throws `RECEIPT_EXPIRED` as `commit` does.
@@ -328,33 +348,37 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   }
 
   private async redoNow(call: Call, names: readonly KeyName[], force: boolean): Promise<void> {
-    const { heads, at } = await this.read(call, names)
-    const states = names.flatMap((name) => this.keys.get(idOf(name)) ?? [])
-    const [evidence, rules] = await Promise.all([
-      readEvidence(call, states, at, heads),
-      readRedoRules(call, states),
-    ])
+    const at = await beginSnapshot(call)
+    this.synchronize(call)
+    const stateOf = (name: KeyName): KeyState =>
+      withoutEarlyExpiries(this.keys.get(idOf(name)) ?? unedited(name, NO_BASE), at)
+    const last = this.sequence
+    const found = await examine(call, names.map(stateOf), at)
     const unknown: KeyState[] = []
+    const refused: Conflict[] = []
     const failed: OfflineKey[] = []
     let failure: RingKvError | undefined
     for (const name of names) {
-      const id = idOf(name)
-      const { receipts = new Map(), isIncomplete = false } = evidence.get(id) ?? {}
-      // The program may have edited the key in the meantime.
-      const current = withoutEarlyExpiries(this.keys.get(id) ?? unedited(name, NO_BASE), at)
-      const state = settled(current, receipts)
-      try {
-        if (state.log.length > 0 && isIncomplete && !force) unknown.push(state)
-        else this.keys.set(id, redone(state, heads.get(id)!, at, rules.get(id)))
-      } catch (error) {
-        if (!(error instanceof RingKvError)) throw error
-        failure ??= error
-        failed.push(offlineKey(state))
+      const examined = found.get(idOf(name))!
+      const state = settled(stateOf(name), examined.receipts)
+      if (examined.mayBeStored && !force) {
+        unknown.push(state)
+        continue
       }
+      // The order of fields does not hold for an edit that the program has made in the meantime.
+      const { writer, sequence = 0 } = state.log.at(-1) ?? {}
+      const fields = writer === this.writer && sequence > last ? [] : examined.rules.fields
+      const result = tryRedo(state, { ...examined, rules: { ...examined.rules, fields } })
+      if (result instanceof Refusal) refused.push(conflictOf(state, examined, result, this.actor))
+      else if (result instanceof RingKvError) {
+        failure ??= result
+        failed.push(offlineKey(state))
+      } else this.keys.set(idOf(name), result)
     }
     if (unknown.length > 0) throw receiptExpired(unknown)
     if (failure !== undefined)
       throw new RingKvError(failure.code, failure.message, { keys: failed })
+    if (refused.length > 0) throw conflictError(refused, REFUSED)
   }
 
   /**
@@ -392,9 +416,14 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   put(key: KeyInput, value: AnyValueInput, options: OfflinePutOptions = {}): void {
     PUT_KEYS.require(options)
     const { ttlMs } = options
-    const expiry = ttlMs === undefined ? 0 : expiryAfter(ttlMs, this.clock.now())
+    const ttl = ttlMs === undefined ? undefined : expiryAfter(ttlMs, 0)
+    const state = this.keys.get(idOf({ keyspace: this.keyspaceOf(options), key: toKey(key) }))
+    // A put removes only a TTL that the program has fetched or set.
+    const keeps = state?.base.isExpiryUnseen && state.local.expiry === state.base.expiry
+    const expiry =
+      ttlMs === undefined ? (keeps ? undefined : 0) : expiryAfter(ttlMs, this.clock.now())
     checkTexts(value, toKey(key))
-    this.edit(key, { op: 'put', value: copyOf(typedValue(value)), expiry }, options)
+    this.edit(key, { op: 'put', value: copyOf(typedValue(value)), expiry, ttl }, options)
   }
 
   /**
@@ -488,56 +517,99 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * `redo` or `takeTheirs` of the session. After any error, the edits that are not known to be
    * stored stay pending.
    * @throws `CONFLICT` if any key cannot be resolved; nothing is written. `details` explains such
-   *   keys (see `isConflict`). Call `redo` or `takeTheirs` for them, and repeat until it commits.
+   *   keys (see `isConflict`). Decide them in the option `resolve`.
    * @throws `RETRY` if the keys were busy or unreachable until the timeout; nothing is written.
    * @throws `OUTCOME_UNKNOWN` if the response was lost. Commit again: no edit is applied twice.
    * @throws `TXN_TOO_LARGE` beyond the limits of a transaction. Commit some `keys` at a time.
    * @throws `RECEIPT_EXPIRED` if the store can no longer tell whether it has an edit; nothing is
-   *   written. `details.keys` lists such keys. Call `takeTheirs`, or `redo` with `force`.
+   *   written. `details.keys` lists such keys. Decide them in the option `resolve`.
    * @throws `INVALID_ARGUMENT` if the session has neither fetched nor edited one of `keys`.
    */
-  async commit(kv: Client, options: OfflineCommitOptions = {}): Promise<readonly OfflineResult[]> {
+  async commit<V = AnyValue>(
+    kv: Client,
+    options: OfflineCommitOptions<V> = {},
+  ): Promise<readonly OfflineResult[]> {
     COMMIT_KEYS.require(options)
-    const { keys, onConflict } = options
+    const { keys, onConflict, signal } = options
+    const resolve = options.resolve as OfflineCommitOptions['resolve']
+    if (!['function', 'undefined'].includes(typeof resolve))
+      throw invalid('resolve must be a function')
     const merge = checkedMerge(options)
     if (keys === undefined && options.keyspace !== undefined)
       throw invalid('the option keyspace of commit is that of its keys: pass keys too, or omit it')
     this.checkActor(kv)
     const names = this.known(this.namesFor(kv, keys === undefined ? [] : keys, options))
-    return this.turns.run(kv.core, options, async (left) => {
-      const states = this.edited(keys === undefined ? this.keys.keys() : names.map(idOf))
-      if (states.some((state) => state.options.lacksKeyspace)) this.checkKeyspace(kv)
-      const stored = await this.send(this.callOf(kv, left), states, { onConflict, merge })
-      return this.refresh(this.callOf(kv, options), stored)
+    const { dispatcher } = kv.core
+    let commit: OfflineCommit | undefined
+    let timeoutMs = kv.core.timeoutMs(options)
+    for (;;) {
+      const deadlineMs = dispatcher.nowMs() + timeoutMs
+      const ended = await this.turns.run(kv.core, { ...options, timeoutMs }, async (left) => {
+        const call = this.callOf(kv, left)
+        commit ??= this.newCommit(kv, call, keys && names, { onConflict, merge })
+        try {
+          return await this.send(call, commit).then((stored) =>
+            this.refresh(this.callOf(kv, options), stored),
+          )
+        } catch (error) {
+          const questions = resolve && (await commit.questions(call, error).catch(rethrowAdvised))
+          if (questions === undefined) throw advised(error)
+          return { questions, error }
+        }
+      })
+      if (Array.isArray(ended)) return ended
+      timeoutMs = deadlineMs - dispatcher.nowMs()
+      if (timeoutMs < 1)
+        throw new RingKvError('RETRY', 'nothing was committed: the timeout ran out')
+      for (const question of ended.questions) {
+        const answer = await ask(resolve!, question, signal)
+        const edits = question.editsFor(answer, dispatcher.clusterClock.now())
+        if (edits === undefined) throw ended.error
+        commit!.answer(question, edits)
+      }
+    }
+  }
+
+  /** @param names undefined = all keys */
+  private newCommit(
+    kv: Client,
+    call: Call,
+    names: readonly KeyName[] | undefined,
+    defaults: KeyState['options'],
+  ): OfflineCommit {
+    const now = this.synchronize(call)
+    const given = this.edited(names?.map(idOf) ?? this.keys.keys())
+    if (given.some((state) => state.options.lacksKeyspace)) this.checkKeyspace(kv)
+    const states = given.map((state) => ({ ...withoutEarlyExpiries(state, now), tried: defaults }))
+    for (const state of states) this.keys.set(idOf(state), state)
+    return new OfflineCommit(now, states, defaults, (id, receipts: Receipts) => {
+      const state = this.keys.get(id)
+      if (state !== undefined) this.keys.set(id, settled(state, receipts))
     })
   }
 
-  private async send(
-    call: Call,
-    given: readonly KeyState[],
-    defaults: KeyState['options'],
-  ): Promise<StoredEdits[]> {
-    const now = call.core.dispatcher.clusterClock.now()
-    this.clock.synchronize(now)
-    const states = given.map((state) => ({ ...withoutEarlyExpiries(state, now), tried: defaults }))
-    for (const state of states) this.keys.set(idOf(state), { ...state, inDoubt: state.log.length })
-    const settle = (id: string, receipts: Receipts): void => {
+  private async send(call: Call, commit: OfflineCommit): Promise<StoredEdits[]> {
+    /** For each key, the number of edits that only this attempt puts in doubt. */
+    const doubted = new Map<string, number>()
+    for (const [id, sent] of commit.open) {
       const state = this.keys.get(id)
-      if (state !== undefined) this.keys.set(id, settled(state, receipts))
+      // The program may have discarded or committed edits while it was asked.
+      if (state === undefined || !startsWith(state, sent)) commit.replace(id, state)
+      if (state === undefined) continue
+      const inDoubt = Math.max(state.inDoubt, commit.open.get(id)?.log.length ?? 0)
+      doubted.set(id, inDoubt - state.inDoubt)
+      this.keys.set(id, { ...state, inDoubt })
     }
     try {
-      const stored = await new OfflineCommit(call, states, defaults, settle).run()
-      return states.map((state) => stored.get(idOf(state))!)
+      return await commit.run(call)
     } catch (error) {
-      if (isOutcomeUnknown(error)) throw advised(error)
-      // This commit has had no effect, so only the earlier doubts remain.
-      for (const before of states) {
-        const state = this.keys.get(idOf(before))
-        if (state === undefined) continue
-        const inDoubt = Math.max(0, state.inDoubt - (before.log.length - before.inDoubt))
-        this.keys.set(idOf(state), { ...state, inDoubt })
+      if (isOutcomeUnknown(error)) throw error
+      // This attempt has had no effect, so only the earlier doubts remain.
+      for (const [id, count] of doubted) {
+        const state = this.keys.get(id)
+        if (state) this.keys.set(id, { ...state, inDoubt: Math.max(0, state.inDoubt - count) })
       }
-      throw advised(error)
+      throw error
     }
   }
 
@@ -547,7 +619,14 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     for (const { state, result, isAsSent } of stored) {
       const { timestamp = 0, context } = result
       if (!isAsSent || context === undefined) continue
-      heads.set(idOf(state), { ...state.base, timestamp, context, ownAt: 0, createdBy: timestamp })
+      heads.set(idOf(state), {
+        ...state.base,
+        timestamp,
+        context,
+        ownAt: 0,
+        createdBy: timestamp,
+        author: this.actor,
+      })
     }
     const unread = stored.map(({ state }) => state).filter((state) => !heads.has(idOf(state)))
     try {
@@ -563,7 +642,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
       const current = this.keys.get(idOf(state))
       // A fetch may have ended in the meantime, with a newer version.
       if (current && changedAt(current.base) <= Math.max(changedAt(head), state.base.ownAt))
-        this.take(state, head)
+        this.take(state, following(state.base, head))
       const value = ownValue(valueAt(head, this.clock.now()))
       return { ...offlineKey(state), outcome: result.outcome, value }
     })
@@ -611,6 +690,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
       followsExpiry: hasPassed(local.expiry, this.clock.now()) || undefined,
     }
     this.keys.set(idOf(name), { ...appended(state, edit), options })
+    this.unchecked.set(idOf(name), this.unchecked.get(idOf(name)) ?? this.clock.moment())
   }
 
   /** The keys among `ids` that have edits. */
@@ -630,8 +710,20 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   ): Promise<{ readonly heads: Map<string, Base>; readonly at: number }> {
     const at = await beginSnapshot(call)
     const heads = await readVersions(call, names, at)
-    this.clock.synchronize(call.core.dispatcher.clusterClock.now())
+    this.synchronize(call)
     return { heads, at }
+  }
+
+  /** Returns the cluster's time, by which it corrects the clock and the edits that it has dated. */
+  private synchronize({ core }: Call): number {
+    const now = core.dispatcher.clusterClock.now()
+    for (const state of this.edited(this.unchecked.keys())) {
+      const own = { writer: this.writer, first: this.unchecked.get(idOf(state)) }
+      this.keys.set(idOf(state), this.clock.corrected(state, now, own))
+    }
+    this.unchecked.clear()
+    this.clock.synchronize(now)
+    return now
   }
 
   private callOf({ core }: Client, options: CallOptions): Call {
@@ -694,6 +786,37 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
 
 const REBIND_ADVICE = ': if that is a restored backup of the first, call session.rebind(kv)'
 
+const REFUSED =
+  'cannot be redone without losing a change of another writer, and stay pending: ' +
+  'decide them in the option resolve of commit'
+
+/** Whether the log of `state` still begins with the edits of `sent`. */
+function startsWith({ log }: KeyState, sent: KeyState): boolean {
+  return sent.log.every(
+    ({ writer, sequence }, at) => log[at]?.writer === writer && log[at].sequence === sequence,
+  )
+}
+
+/** An abort ends the wait for the answer. */
+async function ask(
+  resolve: NonNullable<OfflineCommitOptions['resolve']>,
+  question: Question,
+  signal: AbortSignal | undefined,
+): Promise<OfflineAnswer> {
+  if (signal?.aborted === true) throw reasonOf(signal)
+  const aborted = Promise.withResolvers<never>()
+  const stop = signal && onAbort(signal, () => aborted.reject(reasonOf(signal)))
+  try {
+    return await Promise.race([resolve(question.shown()), aborted.promise])
+  } finally {
+    stop?.()
+  }
+}
+
+function rethrowAdvised(error: unknown): never {
+  throw advised(error)
+}
+
 function isQualified(key: unknown): key is Omit<OfflineKey, 'key'> {
   const { keyspace, keyBytes } = Object(key) as Partial<OfflineKey>
   return typeof keyspace === 'string' && types.isUint8Array(keyBytes)
@@ -722,18 +845,6 @@ function advised(error: unknown): unknown {
   if (error.code === 'TXN_TOO_LARGE')
     error.message += '. An offline session commits some keys at a time with commit(kv, { keys })'
   return error
-}
-
-/** A copy that the program may modify. */
-function ownValue(value: TypedValue | undefined): Value | undefined {
-  return untypedValue(value && copyOf(value))
-}
-
-/** Shares no bytes with `value`, which the program may hold and modify. */
-function copyOf<Typed extends TypedValue>(value: Typed): Typed {
-  if (value.type === 'list')
-    return { type: 'list', value: value.value.map(copyOf) } as unknown as Typed
-  return value.type === 'bytes' ? { ...value, value: new Uint8Array(value.value) } : value
 }
 
 function systemWallMicros(): number {

@@ -2,8 +2,8 @@
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyString, keyText } from '../../../base/ids.ts'
 import { RECEIPT_LIFETIME_MICROS } from '../../../model/receipts.ts'
-import { readReceipts, readVersions, type Call } from './offline-fetch.ts'
-import { idOf, settled, type Base, type KeyState, type Receipts } from './offline-log.ts'
+import { readReceipts, readVersions, type Call, type Evidence } from './offline-fetch.ts'
+import { idOf, settled, type Base, type KeyState } from './offline-log.ts'
 import { hasOlderEdits, storedByOlderSdk } from './offline-older-exports.ts'
 
 /** A key of an offline session. The calls of a session that take `keys` accept it. */
@@ -39,13 +39,6 @@ export function isRedoFailed(
   return Array.isArray((error.details as Partial<RedoFailedDetails> | undefined)?.keys)
 }
 
-/** What the store knows about the log of one key. */
-export interface Evidence {
-  readonly receipts: Receipts
-  /** The edits that the receipts do not cover may be stored all the same. */
-  readonly isIncomplete: boolean
-}
-
 /**
  * Returns the evidence for each key, by `idOf`.
  * @param at a snapshot; it may be 0, for the newest receipts, unless a log `hasOlderEdits`
@@ -64,12 +57,12 @@ export async function readEvidence(
   const evidence = new Map<string, Evidence>()
   for (const state of states) {
     const id = idOf(state)
-    const receipts = found.get(id)!
+    const { receipts, isIncomplete: isElsewhere } = found.get(id)!
     const rest = settled(state, receipts)
     const more = hasOlderEdits(rest)
       ? await storedByOlderSdk(call, rest, versions.get(id)!, rest !== state)
       : new Map()
-    const isIncomplete = more === undefined || hasOutlivedReceipts(call, rest)
+    const isIncomplete = isElsewhere || more === undefined || hasOutlivedReceipts(call, rest)
     evidence.set(id, { receipts: new Map([...receipts, ...(more ?? [])]), isIncomplete })
   }
   return evidence
@@ -93,10 +86,10 @@ export function receiptExpired(states: readonly KeyState[]): RingKvError<Receipt
   const others = states.length > 1 ? ` and ${states.length - 1} more` : ''
   const cause = hasOlderEdits(states[0]!)
     ? 'they come from an export of a release before 0.16.0, which left no receipts'
-    : 'they are older than the 90 days for which receipts are kept'
+    : 'they are older than the 90 days for which receipts are kept, or their keyspace was replaced'
   const message =
     `an earlier commit may have stored the edits of "${keyText(states[0]!.key)}"${others}: ${cause}. ` +
-    'Check the stored values, then call takeTheirs, or redo with force: true'
+    'Check the stored values in the option resolve of commit, or call takeTheirs, or redo with force: true'
   return rejectionError('RECEIPT_EXPIRED', message, { keys: states.map(offlineKey) })
 }
 

@@ -1,11 +1,13 @@
 /** Decodes what makes a put or delete the result of offline edits. */
 import { MalformedBytes } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
 import { keyText } from '../../../base/ids.ts'
 import { WRITER_BYTES } from '../../../model/receipts.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOf, type RequestContext } from '../../../net/wire/request-context.ts'
 import type { OperationOf, TransactOperation } from '../../../shard/messages/command.ts'
+import { actorProblem } from '../../../versions/actor.ts'
 import { parsePatch, type PatchStep } from '../../../versions/json/patch-steps.ts'
 import { applySplice, DIGEST_BYTES, type OfflineBase } from '../../../versions/offline-base.ts'
 import {
@@ -23,7 +25,7 @@ const RECEIPT_BYTES = 512
 
 /** @throws RingKvError INVALID_ARGUMENT */
 export function withOffline<Write extends OperationOf<'put' | 'delete'>>(
-  { limits }: RequestContext,
+  { limits, view }: RequestContext,
   write: Write,
   request: wire.OfflineWrite.$Properties,
 ): Write {
@@ -44,6 +46,7 @@ export function withOffline<Write extends OperationOf<'put' | 'delete'>>(
     tests: request.tests ? decodeTests(request.tests, limits.transactionBytes) : [],
     ...base,
     ...decodeAdded(request, value),
+    ...(hasFeature(view, 'offlineBaseVersion') && decodeRead(request)),
   }
   const decoded = { ...write, offline }
   checkOfflineWrites([decoded])
@@ -123,6 +126,13 @@ function decodeAdded(
   if (count === 0) return {}
   if (value?.type === 'list' && count <= listLength(value)) return { added }
   throw invalid(`an offline write that adds ${count} elements must put a list that has them`)
+}
+
+function decodeRead(request: wire.OfflineWrite.$Properties): Pick<OfflineWrite, 'read'> {
+  const read = { author: request.baseAuthor ?? '', expiry: request.baseExpiry ?? 0 }
+  const problem = read.author === '' ? undefined : actorProblem(read.author)
+  if (problem !== undefined) throw invalid(`the author of a base: ${problem}`)
+  return read.author === '' && read.expiry === 0 ? {} : { read }
 }
 
 function decodeTests(text: string, bytesMax: number): PatchStep[] {

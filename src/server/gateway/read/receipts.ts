@@ -20,7 +20,9 @@ export function readReceipts(
   body: wire.ReceiptsRequest.$Properties,
 ): void {
   const { cluster } = context
-  const keyspace = companionOf(keyspaceOf(cluster, body.keyspace).id)
+  const { id: owner } = keyspaceOf(cluster, body.keyspace)
+  const keyspace = companionOf(owner)
+  const originalKeyspaceId = cluster.view.keyspace(owner)?.restored === true ? 0 : owner
   const ids = body.ids ?? []
   if (ids.length > BATCH_MAX)
     throw invalid(`${ids.length} receipts, more than the limit of ${BATCH_MAX} for one request`)
@@ -31,7 +33,8 @@ export function readReceipts(
   readSnapshot(context, read, context.deadlineOf(request), (snapshot) => {
     if ('error' in snapshot) context.respondError(from, request.id, snapshot.error)
     else {
-      const receipts = { receipts: snapshot.rows.map(encodeReceipt), readAt: snapshot.readAt }
+      const { rows, readAt } = snapshot
+      const receipts = { receipts: rows.map(encodeReceipt), readAt, originalKeyspaceId }
       from.respond(request.id, { receipts })
     }
   })
