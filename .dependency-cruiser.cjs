@@ -173,7 +173,7 @@ const MIGRATIONS = {
     'shard/(entries/command-codec|reads/validation)',
     'shard/evaluation/(compare|entry-context|evaluate-operation)',
     'server/(gateway/txn/transaction-plan|gateway/txn/transactions|store/replica/gc-points)',
-    'client/api/(offline/offline-order|offline/offline-redo|transactions/overlay)',
+    'client/api/(offline/offline-rules|transactions/overlay)',
   ],
   'older-writes': ['versions/(evaluate|new-version)'],
   'older-documents': ['versions/json/merge'],

@@ -24,7 +24,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   ],
   Locks: ['Lock', 'HeldLock', 'Election'],
   'Work queues': ['WorkQueue', 'Job'],
-  'Offline edits': ['OfflineSession'],
+  'Offline edits': ['OfflineSession', 'UNKNOWN_BASE'],
   Administration: ['RingKvAdmin'],
   Testing: ['startTestCluster', 'TestCluster', 'TestClusterOptions'],
 }
@@ -179,7 +179,8 @@ class SdkWriter {
     const symbol = this.symbols.get(name)!
     const declaration = symbol.declarations![0]!
     if (ts.isVariableDeclaration(declaration)) {
-      const properties = this.checker.getTypeOfSymbol(symbol).getProperties()
+      const type = this.checker.getTypeOfSymbol(symbol)
+      const properties = type.flags === ts.TypeFlags.UniqueESSymbol ? [] : type.getProperties()
       return properties.map((each) => ({ symbol: each, heading: `${name}.${each.name}` }))
     }
     if (!ts.isClassDeclaration(declaration)) return []

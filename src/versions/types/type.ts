@@ -28,7 +28,7 @@ export interface MergeRules {
   readonly relative?: boolean | undefined
   /** The write's rules for the fields of a document, or with an empty path for an integer. */
   readonly paths?: readonly PathRule[] | undefined
-  /** Whether a scalar that both sides changed gets the value of `mine`. Only for a client's `redo`. */
+  /** Whether a scalar that both sides changed gets the value of `mine`. Only for `redo`. */
   readonly mineWinsFields?: boolean
   /** Which side edited a field later. Default: the side with the higher dot. */
   readonly fieldOrder?: FieldOrder | undefined

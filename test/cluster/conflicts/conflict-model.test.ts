@@ -262,7 +262,7 @@ function isDelete(edit: Edit): boolean {
   return edit.put === undefined && edit.add === undefined
 }
 
-/** The edits on top of `seen`; undefined if they would lose a change of others, or undo a deletion. */
+/** The edits on top of `seen`; undefined if they would lose a change or undo a deletion. */
 function redone(base: Local, open: readonly Edit[], seen: Local): Edit[] | undefined {
   const isBase = isSame(base.value, seen.value)
   if (isBase && base.expiresAt === seen.expiresAt && startOf(base, open) !== 'expired')

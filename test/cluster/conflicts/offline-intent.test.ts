@@ -13,7 +13,7 @@ const random = new SeededRandom(11)
 const pick = (items) => items[random.integer(0, items.length - 1)]
 
 /** One edit of an array whose elements have names, as a step of a patch. */
-const namedEdit = (nameOf, make, fields) => (items) => {
+const namedEdit = (nameOf, make, fields: string[]) => (items) => {
   const at = random.integer(0, Math.max(0, items.length - 1))
   const absent = NAMES.filter((name) => !items.some((item) => nameOf(item) === name))
   const kind = items.length === 0 ? 0 : random.integer(absent.length > 0 ? 0 : 1, 1 + fields.length)
@@ -25,8 +25,8 @@ const namedEdit = (nameOf, make, fields) => (items) => {
 }
 const lines = (id) => {
   // Without ids, two new lines for one article are two orders.
-  const make = (name) => ({
-    [id]: id === 'id' ? name : name + random.integer(0, 1e6),
+  const make = (name: string) => ({
+    [id]: id === 'id' ? name : `${name}${random.integer(0, 1e6)}`,
     qty: random.integer(1, 3),
     price: 5,
   })
@@ -97,12 +97,12 @@ const SYNCS = {
     session.commit(van, { resolve: ({ canRedo }) => ({ action: canRedo ? 'redo' : 'later' }) }),
 }
 
-describe('every change of either side is stored, was chosen against, or is pending', () => {
+describe('every change of either side', () => {
   useCluster(1)
 
   for (const [name, kind] of Object.entries(KINDS)) {
     for (const [how, sync] of Object.entries(SYNCS)) {
-      it(`in ${name}, after ${how}`, async () => {
+      it(`is stored, was chosen against, or is pending: in ${name}, after ${how}`, async () => {
         let pending = 0
         for (let trial = 0; trial < TRIALS; trial++) {
           const base = { title: 'old', items: kind.start() }

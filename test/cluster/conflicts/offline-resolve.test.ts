@@ -95,9 +95,9 @@ describe('the option resolve of an offline commit', () => {
     ['later', () => ({ action: 'later' }), { code: 'CONFLICT' }],
     ['an error', () => Promise.reject(failure), failure],
     ...[undefined, 'theirs', { value: 1 }, put(undefined), put(1, { ttl: 1 }), put(0.5)].map(
-      (bad) => [JSON.stringify(bad), () => bad, { code: 'INVALID_ARGUMENT' }],
+      (bad) => [JSON.stringify(bad), () => bad, { code: 'INVALID_ARGUMENT' }] as const,
     ),
-  ]) {
+  ] as const) {
     it(`stores nothing and keeps every edit after the answer ${name}`, async () => {
       const session = await clashing()
       for (const other of ['a', 'b']) session.put(key + other, 'mine')
@@ -124,7 +124,7 @@ describe('the option resolve of an offline commit', () => {
     ['returns to the base', () => office.put(key, { a: 'b' }), { a: 'b' }],
     ['is deleted', () => office.delete(key), undefined],
     ['expires', () => office.core.pause(400), undefined],
-  ]) {
+  ] as const) {
     for (const answer of [{ action: 'delete' }, put({ a: 'first' })])
       it(`is asked again if the key ${name} during the answer ${answer.action}`, async () => {
         const session = await fetched({ a: 'b' })
@@ -173,7 +173,7 @@ describe('the option resolve of an offline commit', () => {
     ['the TTL of a pending put', { ttlMs: 5 * MINUTE_MS }, put('both'), 5],
     ['its own TTL', { ttlMs: 5 * MINUTE_MS }, put('both', { ttlMs: 9 * MINUTE_MS }), 9],
     ['the stored expiry with theirs', { ttlMs: 5 * MINUTE_MS }, { action: 'theirs' }, 60],
-  ]) {
+  ] as const) {
     it(`gives the answer ${name}`, async () => {
       await asked(await clashing({ ttlMs: HOUR_MS }, mine), answer)
       assert.equal(await minutesLeft(), minutes)
@@ -298,7 +298,7 @@ describe('redo', () => {
       't',
       (s) => s.put(key, 'm', { onConflict: 'lww' }),
     ],
-  ]) {
+  ] as const) {
     it(`refuses ${name}, which stays pending`, async () => {
       const session = await fetched(base)
       edit(session)

@@ -49,7 +49,8 @@ export class OfflineClock {
   }
 
   /**
-   * Corrects the edits since the last reading of cluster time by the next one, before `synchronize`.
+   * Corrects the edits since the last reading of cluster time by the next.
+   * It must precede `synchronize`.
    * @param own the writer of this process, and when it made the first of these edits
    */
   corrected(

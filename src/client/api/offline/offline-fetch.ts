@@ -111,7 +111,7 @@ function isOfOtherKeyspace(
 ): boolean {
   if (id === 0 || peekContext(base.context) === undefined) return false
   const context = decodeContext(keyspaceId(id), key, base.context)
-  // An incarnation starts with the id of its cluster. The context of a key without versions has none.
+  // An incarnation starts with the id of its cluster. A key without versions has none.
   const { clusterId = '' } = core.dispatcher
   return (
     context === undefined || (context.timestamp > 0 && !context.incarnation.startsWith(clusterId))

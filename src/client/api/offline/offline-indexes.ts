@@ -13,6 +13,7 @@ import { applyPatch } from '../../../versions/json/patch.ts'
 import { inMatchingOrder, rulesBelow } from '../../../versions/json/rules.ts'
 import type { Value } from '../../../versions/value.ts'
 import type { Contents } from './offline-log.ts'
+import { memberOf } from './offline-patches.ts'
 import { Refusal, type RedoRules } from './offline-rules.ts'
 
 type Path = readonly string[]
@@ -55,22 +56,6 @@ export function withStoredIndexes(
   })
 }
 
-/** Tests that the elements on the path of `test` are still those that `document` has there. */
-export function identityTests({ path }: PatchStep, document: JsonNode): PatchStep[] {
-  const tests: PatchStep[] = []
-  let node: JsonNode | undefined = document
-  for (const [depth, name] of path.slice(0, -1).entries()) {
-    const isElement: boolean = node.isArray
-    node = isElement ? node.elements()[Number(name)] : memberOf(node, name)
-    if (node === undefined) break
-    if (!isElement) continue
-    const id = idOf(node, ID, { steps: 0 })
-    const own = path.slice(0, depth + 1)
-    tests.push({ op: 'test', path: id ? [...own, ID] : own, from: [], value: id ?? node.text })
-  }
-  return tests
-}
-
 /** Undefined if a later edit has superseded the step. */
 function storedPath(
   path: Path,
@@ -97,14 +82,18 @@ function storedPath(
       if (isLast && op === 'add' && arrays.wouldRepeat(step.value, rule?.kind === 'set'))
         throw overlap()
       if (!isIndex(name)) return found
-      const index = isGap
-        ? arrays.gap(Number(name))
-        : arrays.element(Number(name), isLast && op === 'increment')
+      const isFixed = String(rule?.kind) === 'position'
+      if (isFixed && arrays.mine.length !== arrays.theirs.length) throw overlap()
+      const index = isFixed
+        ? Number(name)
+        : isGap
+          ? arrays.gap(Number(name))
+          : arrays.element(Number(name), isLast && op === 'increment')
       if (index === undefined) throw overlap()
       found[depth] = String(index)
       if (isGap) return found
       ;[mine, theirs] = [arrays.mine[Number(name)], arrays.theirs[index]]
-      location.push({ name: idName, id: idOf(mine!, idName, { steps: 0 }) ?? '' })
+      location.push(isFixed ? name : { name: idName, id: idOf(mine!, idName, { steps: 0 }) ?? '' })
     } else {
       ;[mine, theirs] = [memberOf(mine, name), memberOf(theirs, name)]
       location.push(name)
@@ -212,10 +201,6 @@ function documentsOf(...values: [Value | undefined, Value | undefined]): Documen
 
 function removal(path: Path): PatchStep {
   return { op: 'remove', path, from: [], value: '' }
-}
-
-function memberOf(node: JsonNode, name: string): JsonNode | undefined {
-  return node.isObject ? node.members().get(name) : undefined
 }
 
 function isIndex(name: string): boolean {

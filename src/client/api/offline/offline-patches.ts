@@ -3,7 +3,7 @@
  * which a merge cannot tell that a field was incremented, or that a `test` held.
  */
 import { coversPointer } from '../../../model/rule-order.ts'
-import { ID } from '../../../versions/json/merge-arrays.ts'
+import { ID, idOf } from '../../../versions/json/merge-arrays.ts'
 import { JsonNode } from '../../../versions/json/node.ts'
 import type { PatchStep } from '../../../versions/json/patch-steps.ts'
 import { applyPatch } from '../../../versions/json/patch.ts'
@@ -11,7 +11,6 @@ import { parseRules, RULES_MAX } from '../../../versions/json/rules.ts'
 import { fromUtf8, integerOf, pointerOf } from '../../../versions/json/text.ts'
 import type { Value } from '../../../versions/value.ts'
 import type { MergeRules } from '../options/options.ts'
-import { identityTests } from './offline-indexes.ts'
 import { startOf, type KeyState, type Operation } from './offline-log.ts'
 
 /** The `test` steps that held for the base, and so must hold for the stored document. */
@@ -26,6 +25,22 @@ export function testsOf(state: KeyState): PatchStep[] {
 export function commitTestsOf(state: KeyState): PatchStep[] {
   const root = rootOf(state.base.value)
   return distinct(testsOf(state).flatMap((test) => [...identityTests(test, root!), test]))
+}
+
+/** Tests that the elements on the path of `test` are still those that `document` has there. */
+function identityTests({ path }: PatchStep, document: JsonNode): PatchStep[] {
+  const tests: PatchStep[] = []
+  let node: JsonNode | undefined = document
+  for (const [depth, name] of path.slice(0, -1).entries()) {
+    const isElement: boolean = node.isArray
+    node = isElement ? node.elements()[Number(name)] : memberOf(node, name)
+    if (node === undefined) break
+    if (!isElement) continue
+    const id = idOf(node, ID, { steps: 0 })
+    const own = path.slice(0, depth + 1)
+    tests.push({ op: 'test', path: id ? [...own, ID] : own, from: [], value: id ?? node.text })
+  }
+  return tests
 }
 
 /**
@@ -114,11 +129,13 @@ function rootOf(value: Value | undefined): JsonNode | undefined {
   return value?.type === 'json' ? new JsonNode(value.value) : undefined
 }
 
+export function memberOf(node: JsonNode, name: string): JsonNode | undefined {
+  return node.isObject ? node.members().get(name) : undefined
+}
+
 function textAt(root: JsonNode | undefined, path: readonly string[]): string | undefined {
   let node = root
-  for (const name of path) {
-    if (node?.isArray === true) node = node.elements()[Number(name)]
-    else node = node?.isObject === true ? node.members().get(name) : undefined
-  }
+  for (const name of path)
+    node = node && (node.isArray ? node.elements()[Number(name)] : memberOf(node, name))
   return node?.text
 }

@@ -7,7 +7,7 @@
  * | an increment, append or prepend | itself |
  * | a removal from a list | itself, unless the other side has added one of its elements |
  * | a patch | itself, adapted to the stored document (offline-indexes.ts), or else like a put |
- * | a put or merge patch | its merge with the stored value, in which it wins the scalars that clash |
+ * | a put or merge patch | its merge with the stored value, where it wins scalars that clash |
  * | a delete, or a put after an assumed expiry | itself, unless a list or document has changed |
  * | a put whose TTL has passed | nothing, like the edits that expired with it |
  *

@@ -52,7 +52,7 @@ export interface OfflineConflict<V = AnyValue> extends OfflineKey {
 /**
  * What a key that conflicts should be.
  *
- * - `put`: this value. It has the TTL `ttlMs`, or else that of a pending put, or else the stored one.
+ * - `put`: this value, with the TTL `ttlMs`, or else that of a pending put, or else the stored one.
  * - `delete`: no value.
  * - `theirs`: the stored value.
  * - `redo`: the result of `session.redo`, with its option `force`. If that fails, like `later`.
