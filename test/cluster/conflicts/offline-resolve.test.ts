@@ -314,6 +314,16 @@ describe('redo', () => {
     })
   }
 
+  for (const step of [replace('/a', 'x'), { op: 'remove', path: '/b' }]) {
+    it(`skips a step to ${step.op} that has nothing to change`, async () => {
+      const session = await fetched({ a: 'x', b: [] })
+      session.patch(key, [step])
+      await run(office.put(key, { a: 'theirs' }))
+      await redoAfterConflict(session, { onConflict: 'abort' })
+      assert.deepEqual(await stored(), { a: 'theirs' })
+    })
+  }
+
   it('refuses the second list that is started without a fetch', async () => {
     await fetched(['theirs'])
     const session = van.offlineSession({ wallMicros })

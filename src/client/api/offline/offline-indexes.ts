@@ -56,7 +56,7 @@ export function withStoredIndexes(
   })
 }
 
-/** Undefined if a later edit has superseded the step. */
+/** Undefined if the step has nothing to change, or a later edit has superseded it. */
 function storedPath(
   path: Path,
   documents: Documents,
@@ -102,7 +102,7 @@ function storedPath(
   }
   if (!OVERWRITES.includes(op) || mine?.text === theirs?.text) return found
   const isAssignment = op === 'add' || op === 'replace'
-  if (isAssignment && step.value === mine?.text) return undefined
+  if (isAssignment ? step.value === mine?.text : op === 'remove' && !theirs) return undefined
   const kind = rules.find((each) => each.path.length === path.length)?.kind
   if (kind === 'lww' && theirs !== undefined && isAssignment) {
     const later = givenOrder(given.fields).laterSide(location, theirs.text, undefined)
