@@ -11,6 +11,7 @@ import { greatestCounter } from '../../../versions/vector-clock.ts'
 import type { ConflictReason } from '../../../versions/version.ts'
 import type { Conflict, ConflictField } from '../../wire/conflicts.ts'
 import { checkTexts, typedValue, type AnyValue, type AnyValueInput } from '../../wire/values.ts'
+import type { DurationInput } from '../../wire/times.ts'
 import { expiryAfter } from '../writes/operations.ts'
 import { tryRedo, type Examined } from './offline-conflicts.ts'
 import {
@@ -59,7 +60,11 @@ export interface OfflineConflict<V = AnyValue> extends OfflineKey {
  * - `later`: undecided. The commit throws, and all edits stay pending.
  */
 export type OfflineAnswer =
-  | { readonly action: 'put'; readonly value: AnyValueInput; readonly ttlMs?: number }
+  | {
+      readonly action: 'put'
+      readonly value: AnyValueInput
+      readonly ttlMs?: DurationInput | undefined
+    }
   | { readonly action: 'redo'; readonly force?: boolean }
   | { readonly action: 'delete' | 'theirs' | 'later' }
 
