@@ -5,6 +5,9 @@
 import { byPrefix, type CollectionSpec } from './collections.ts'
 import type { PartitionRule } from './token.ts'
 
+/** The hidden keyspaces that a cluster can have. A restore needs one for each keyspace. */
+export const HIDDEN_KEYSPACES_MAX = 1024
+
 /** The rules of a keyspace. */
 export interface KeyspaceOptions {
   readonly partition: PartitionRule

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { directoryOf, type Span } from '../../src/backup/repository/paths.ts'
 import { Repository } from '../../src/backup/repository/repository.ts'
 import { compareWithCluster } from '../../src/backup/restore/compare.ts'
+import { obstaclesOf } from '../../src/backup/restore/obstacles.ts'
 import { expire } from '../../src/backup/write/expire.ts'
 import { BackupRig } from './backup-rig.ts'
 import { catalogOf, failsWith, hastyRuntime, verified } from './support.ts'
@@ -214,6 +215,26 @@ describe('a backup repository', () => {
       await rig.admin('DropKeyspace', { name: keyspace })
       await failsWith(compared(), 'not-found', /no longer has keyspace orders/)
     })
+  })
+
+  it('has an obstacle if the cluster cannot hide all its keyspaces at once', async () => {
+    await create()
+    const kvctl = rig.kvctl()
+    const plan = await rig.wait(kvctl.plan())
+    const facts = await rig.wait(kvctl.client.call('ListImports'))
+    const request = { withUsers: false } as Parameters<typeof obstaclesOf>[1]
+    const obstacles = (fresh: number, resumed: number, others: number): string => {
+      const keyspaces = Array.from({ length: fresh + resumed }, (_, at) => ({
+        ...plan.keyspaces[0]!,
+        isResumed: at < resumed,
+      }))
+      const imports = Array.from({ length: resumed + others }, () => ({}))
+      return obstaclesOf({ ...plan, keyspaces }, request, { ...facts, imports }).join()
+    }
+    assert.deepEqual([obstacles(1024, 0, 0), obstacles(24, 900, 100)], ['', ''])
+    assert.match(obstacles(1025, 0, 0), /not 1025; restore them in parts with --keyspace.*--at \d/)
+    assert.match(obstacles(1, 1024, 0), /in parts/)
+    assert.match(obstacles(25, 900, 100), /unfinished restores.*--abort/)
   })
 
   it('restores into a cluster with stricter settings, and warns of each', async () => {

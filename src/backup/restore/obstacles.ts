@@ -1,5 +1,6 @@
 /** Finds what prevents a planned restore, and what the operator should know before it starts. */
 import type { ClusterFacts } from '../../client/api/admin/backup-client.ts'
+import { HIDDEN_KEYSPACES_MAX } from '../../model/backup-metadata.ts'
 import { describeTime } from '../../versions/describe.ts'
 import { RECEIPTS_SINCE, storedBytesOf } from '../repository/manifest.ts'
 import type { Import } from './imports.ts'
@@ -37,6 +38,16 @@ export function obstaclesOf(
   }
   if (keyspaces.length === 0)
     obstacles.push('the repository has no keyspace at this moment; choose an earlier one with --at')
+  const added = keyspaces.filter(({ isResumed }) => !isResumed)
+  if (keyspaces.length > HIDDEN_KEYSPACES_MAX) {
+    obstacles.push(
+      `one restore takes at most ${HIDDEN_KEYSPACES_MAX} keyspaces, not ${keyspaces.length}; restore them in parts with --keyspace, each with --at ${describeTime(moment.at)}`,
+    )
+  } else if (facts.imports.length + added.length > HIDDEN_KEYSPACES_MAX) {
+    obstacles.push(
+      `this and the unfinished restores have more than ${HIDDEN_KEYSPACES_MAX} keyspaces; finish those first, or discard them with "kvctl restore --abort"`,
+    )
+  }
   const hasReceipts = keyspaces.some(({ source }) => filesOfSource(source.receipts).length > 0)
   if (hasReceipts && facts.clusterVersion < RECEIPTS_SINCE) {
     obstacles.push(
@@ -44,9 +55,7 @@ export function obstaclesOf(
     )
   }
   // The stored size is a lower bound: superseded versions aside, the nodes compress no better.
-  const leastBytes = keyspaces
-    .filter(({ isResumed }) => !isResumed)
-    .reduce((sum, { source }) => sum + storedBytesOf(source.copy.files), 0)
+  const leastBytes = added.reduce((sum, { source }) => sum + storedBytesOf(source.copy.files), 0)
   if (facts.diskFreeBytes > 0 && leastBytes * facts.replicas > facts.diskFreeBytes) {
     obstacles.push('the nodes do not have enough free disk space; free space or add nodes')
   }

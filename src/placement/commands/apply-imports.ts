@@ -3,6 +3,7 @@
  * has an id but no name, so no client request can refer to it. Publishing gives it a name.
  */
 import { timestamp, type KeyspaceId } from '../../base/ids.ts'
+import { HIDDEN_KEYSPACES_MAX } from '../../model/backup-metadata.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import {
   differencesOf,
@@ -15,8 +16,6 @@ import { withDefinitions } from './apply-collections.ts'
 import { changed, newKeyspace } from './apply-keyspaces.ts'
 import type { BackupCommandOf, Publication } from './backup-command.ts'
 import { renamedRecord } from '../map/name-history.ts'
-
-const HIDDEN_KEYSPACES_MAX = 1024
 
 export function beginImport(
   state: PlacementState,
@@ -46,7 +45,10 @@ export function beginImport(
       : changed(resumed)
   }
   if (hidden.length >= HIDDEN_KEYSPACES_MAX) {
-    return reject('CONFLICT', `${hidden.length} restores are unfinished: abort unused ones`)
+    return reject(
+      'CONFLICT',
+      `unfinished restores have ${hidden.length} keyspaces, which is the limit: abort unused ones`,
+    )
   }
   // Contexts, cursors and watch tokens are bound to a keyspace id. A cluster id does not tell them
   // apart, because a new cluster may reuse the old one's.
