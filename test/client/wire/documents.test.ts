@@ -73,6 +73,23 @@ describe('client: documents', () => {
     )
   })
 
+  it('refuse an iterable that would be stored as an empty object', () => {
+    class Tags {
+      readonly #items = ['a'];
+      [Symbol.iterator]() {
+        return this.#items.values()
+      }
+    }
+    for (const tags of [new Tags(), { *[Symbol.iterator]() {} }, { [Symbol.asyncIterator]() {} }]) {
+      for (const value of [tags, { tags }])
+        assert.throws(() => stored(value), { code: 'INVALID_ARGUMENT', message: /an iterable is/ })
+    }
+    assert.deepEqual(stored(Object.assign(new Tags(), { name: 'x' })), { name: 'x' })
+    assert.deepEqual(stored({ tags: Object.assign(new Tags(), { toJSON: () => [] }) }), {
+      tags: [],
+    })
+  })
+
   it('omit undefined members and call toJSON', () => {
     const value = { gone: undefined, at: new Date(0), own: { toJSON: (name: string) => name } }
     assert.deepEqual(stored(value), { at: '1970-01-01T00:00:00.000Z', own: 'own' })
