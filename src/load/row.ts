@@ -75,6 +75,8 @@ const FIELD_BYTES_MAX = 1 << 16
 const NUMBER = /^-?\d/
 /** The `TTL` and `EXPIRETIME` that Redis gives a key without an expiry. */
 const PERMANENT = /^-1(?:[.,]0+)?$/
+/** The `TTL` that Redis gives a key that has expired while the dump was written. */
+const GONE = /^-2(?:[.,]0+)?$/
 const FRACTION_NOTICE =
   'a fraction is stored as a document, but a whole number as an integer; --document stores every value as a document'
 
@@ -289,6 +291,7 @@ export function rowOf(
       `"keyspace" is ${quoted(describeValue(keyspace))}, but --keyspace names another one`,
     )
   }
+  if (ttlMs < 0) return { key, value, expiry: 1, ttlMs: 0, keyspace }
   return { key, value, expiry, ttlMs, keyspace }
 }
 
@@ -370,7 +373,9 @@ function dateOf(text: string): number {
   }
 }
 
+/** In milliseconds; negative if the key has expired. */
 function ttlOf(text: string): number {
+  if (GONE.test(text)) return -1
   if (/^[1-9]\d{0,2}\.\d{3}$/.test(text)) {
     throw usageError(
       `"ttl" is ${text}, which is ambiguous: write ${text.replace('.', '')} or ${text}s`,

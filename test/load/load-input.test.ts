@@ -266,7 +266,9 @@ describe('kvctl load: input', () => {
         [0, 0, 1_800_000, 0],
       )
     }
-    assert.match((await read('key,value,ttl\na,x,-2\n')).errors, /-1 for none.*in every row/)
+    const [gone] = (await read('{"key":"a","value":null,"ttl":-2}\n')).rows
+    assert.deepEqual([gone!.expiry, gone!.ttlMs], [1, 0], 'the row has expired')
+    assert.match((await read('key,value,ttl\na,x,-3\n')).errors, /-1 for none.*in every row/)
     const foreign = read('name,value,ttl\na,x,-1\nb,x,5\n', { keyColumn: 'name' })
     await assert.rejects(foreign, /line 3: [^-]*--accept ttl/)
   })
