@@ -12,6 +12,8 @@ const LABEL = new RegExp(
   'i',
 )
 const UNIT = /[\p{Sc}%]/gu
+/** The accounting format of a negative number. */
+const IN_PARENTHESES = /^\( *(.*?) *\)$/
 /** A number that only repeats one other is no evidence of a sum. */
 const TERMS_MIN = 2
 
@@ -84,8 +86,8 @@ function isSum(json: string | undefined, sum: number, terms: number): boolean {
 
 function amountOf(text: string): Amount {
   if (/^\d+$/.test(text)) return [text, text]
-  if (!/^[-+−\p{Sc} ]*[.,]?\d/u.test(text)) return []
-  const spelled = spelledNumber(text.replace(UNIT, '').trim())
+  if (!/^[-+−(\p{Sc} ]*[.,]?\d/u.test(text)) return []
+  const spelled = spelledNumber(text.replace(UNIT, '').trim().replace(IN_PARENTHESES, '-$1'))
   if (spelled === undefined) return []
   return DECIMAL_MARKS.map((mark) =>
     typeof spelled === 'string' ? spelled : spelled.values.get(mark),

@@ -314,6 +314,8 @@ describe('kvctl load: titles and totals', () => {
     for (const rows of [
       'a;1.250,50;1\nb;-0,25;2\nTotal;1.250,25;1,5',
       'a;$1,250;x\nb;$750;y\nTotal;$2,000;',
+      'a; $ 1,000.50 ;\nb; $ (2.25);\nc;($1.00);\nTotal; $ 997.25 ;',
+      'a;(1);\nb;(2);\nTotal;(3);',
       'a;33.3%;\nb;33.3%;\nc;33.3%;\nTotal;100.0%;',
       'a;1;\nred Total;1;\nb;2;\nc;3;\nblue Total;5;',
       'a;1;\nred Total;1;\nb;2;\nblue Total;2;\nGrand Total;3;',
