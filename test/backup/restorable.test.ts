@@ -228,8 +228,8 @@ describe('a backup repository', () => {
         ...plan.keyspaces[0]!,
         isResumed: at < resumed,
       }))
-      const imports = Array.from({ length: resumed + others }, () => ({}))
-      return obstaclesOf({ ...plan, keyspaces }, request, { ...facts, imports }).join()
+      facts.imports = Array.from({ length: resumed + others }, () => ({}))
+      return obstaclesOf({ ...plan, keyspaces }, request, facts).join()
     }
     assert.deepEqual([obstacles(1024, 0, 0), obstacles(24, 900, 100)], ['', ''])
     assert.match(obstacles(1025, 0, 0), /not 1025; restore them in parts with --keyspace.*--at \d/)
