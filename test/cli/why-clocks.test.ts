@@ -200,11 +200,10 @@ describe('the clocks that kvctl shows', () => {
     const commits = [await edit(nameOf(66), 'crowd', 'a'), await edit('bob', 'crowd', 'b', 'lww')]
     for (const commit of [...commits, oldest]) await commit()
     const [pruned, full] = (await run(kv.conflicts('crowd'))).conflicts
-    // An offline edit brings its base, but not the base's author.
     for (const { base, ...rest } of [pruned!, full!]) {
       assert.ok(base)
       const found = await run(baseFromHistory(kv, { ...rest, base: undefined }, false))
-      assert.deepEqual({ ...found, author: '' }, base)
+      assert.deepEqual(found, base)
     }
     const table = clockTable(full!).join('\n')
     assert.match(

@@ -59,7 +59,10 @@ function pageOf(markdown: string): Page {
 }
 
 function plain(text: string): string {
-  return text.replaceAll(/[`*_]/g, '').replaceAll(/\s+/g, ' ').trim()
+  return text
+    .replaceAll(/[`*]|\b_|_\b/g, '')
+    .replaceAll(/\s+/g, ' ')
+    .trim()
 }
 
 /** The comments of a file; consecutive comment lines are joined into one string. */

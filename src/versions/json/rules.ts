@@ -98,15 +98,22 @@ export function requireRules(view: Versioned, rules: readonly { rule?: string | 
     requireFeature(view, 'positionRule', 'the merge rule position')
 }
 
+/** The one rule that a value other than a document can have, for the empty path. */
+export const WHOLE_VALUE_RULES: Partial<Record<Value['type'], 'counter' | 'position'>> = {
+  int: 'counter',
+  list: 'position',
+}
+
 /**
  * Checks that a value of this type can have the rules.
  * @throws RingKvError INVALID_ARGUMENT
  */
-export function checkRulesFit(type: Value['type'] | undefined, rules: readonly PathRule[]): void {
-  const isCounter = ({ path, kind }: PathRule): boolean => path.length === 0 && kind === 'counter'
-  if (type === 'json' || (type === 'int' && rules.every(isCounter))) return
+export function checkRulesFit(type: Value['type'], rules: readonly PathRule[]): void {
+  const fits = ({ path, kind }: PathRule): boolean =>
+    path.length === 0 && kind === WHOLE_VALUE_RULES[type]
+  if (type === 'json' || (type in WHOLE_VALUE_RULES && rules.every(fits))) return
   throw invalid(
-    'only a document can have merge rules, and an integer the rule counter for the path ""',
+    'only a document can have merge rules, apart from the path "": counter for an integer, and position for a list',
   )
 }
 

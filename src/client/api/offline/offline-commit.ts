@@ -13,6 +13,7 @@ import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { formatPatch, PATCH_STEPS_MAX } from '../../../versions/json/patch-steps.ts'
+import { WHOLE_VALUE_RULES } from '../../../versions/json/rules.ts'
 import { fromUtf8 } from '../../../versions/json/text.ts'
 import { offlineBaseOf, spliceOf, type OfflineBase } from '../../../versions/offline-base.ts'
 import type { WriteResult } from '../../wire/entries.ts'
@@ -390,8 +391,9 @@ function writeOf(
   const keepExpiry = start === 'same' && expiry === base.expiry
   const put = { op: 'put', value: untypedValue(value), expiry, keepExpiry, ...target } as const
   if (documentRules === undefined) {
-    const isCounter = value.type === 'int' && (options.merge ?? defaults.merge)?.[''] === 'counter'
-    return { ...put, ...(isCounter && { merge: { '': 'counter' } }), [OFFLINE_FIELDS]: { offline } }
+    const rule = (options.merge ?? defaults.merge)?.['']
+    const fits = rule !== undefined && rule === WHOLE_VALUE_RULES[value.type]
+    return { ...put, ...(fits && { merge: { '': rule } }), [OFFLINE_FIELDS]: { offline } }
   }
   const editTimes = {
     since: Math.min(log[0]!.date, date),

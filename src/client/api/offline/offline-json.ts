@@ -129,6 +129,7 @@ function makeSchema() {
     }),
     log: z.array(z.discriminatedUnion('op', [put, ...relative(logged)])),
     options: z.strictObject({ onConflict, merge, lacksKeyspace: flag }),
+    tried: z.strictObject({ onConflict, merge }).optional(),
   })
 
   const dates = { date: count.min(1), firstDate: count.optional() }
@@ -256,7 +257,7 @@ type Exported = Extract<z.input<ReturnType<typeof makeSchema>>, { format: typeof
 type KeyJson = Exported['keys'][number]
 
 /** Members have a fixed order, so that an import exports the same text. */
-function keyJson({ keyspace, key, base, log, options }: KeyState): KeyJson {
+function keyJson({ keyspace, key, base, log, options, tried }: KeyState): KeyJson {
   const { timestamp, expiry, digest, ownAt, createdBy, author, isExpiryUnseen } = base
   const [value, context] = [valueJson(base.value), base64Of(base.context)]
   const { onConflict, merge, lacksKeyspace } = options
@@ -266,6 +267,10 @@ function keyJson({ keyspace, key, base, log, options }: KeyState): KeyJson {
     base: { timestamp, context, value, digest, expiry, ownAt, createdBy, author, isExpiryUnseen },
     log: log.map(editJson),
     options: { onConflict, merge, lacksKeyspace },
+    tried: (tried?.onConflict ?? tried?.merge) && {
+      onConflict: tried.onConflict,
+      merge: tried.merge,
+    },
   }
 }
 

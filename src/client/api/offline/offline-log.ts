@@ -111,8 +111,8 @@ export interface KeyState extends KeyName {
   readonly options: LogOptions
   /** The number of leading edits that a commit may have stored. */
   readonly inDoubt: number
-  /** The options of the last commit that failed, for `redo`. They are not exported. */
-  readonly tried?: MergeOptions
+  /** The options of the last commit that failed, for `redo`. */
+  readonly tried?: MergeOptions | undefined
 }
 
 /** The last commit that stored edits of one key by one writer. */

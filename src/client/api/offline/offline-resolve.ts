@@ -46,6 +46,8 @@ export interface OfflineConflict<V = AnyValue> extends OfflineKey {
   readonly reason: ConflictReason | 'RECEIPT_EXPIRED'
   /** For a document: the first fields that clash, at most 16. */
   readonly fields: readonly ConflictField[]
+  /** Set if the value was deleted or has expired, and another was created: when that happened. */
+  readonly recreatedAt: number | undefined
   /** Whether the answer `redo` succeeds without `force`. */
   readonly canRedo: boolean
 }
@@ -103,8 +105,15 @@ export class Question {
       mine: ownValue(local.value),
       reason: mayBeStored ? 'RECEIPT_EXPIRED' : this.conflict.reason,
       fields: this.conflict.fields ?? [],
-      canRedo: this.redone !== undefined && !mayBeStored,
+      recreatedAt: this.conflict.recreatedAt,
+      canRedo: this.redone !== undefined && !this.needsForce,
     }
+  }
+
+  /** A redo may count the edits twice, or apply them to a document about something else. */
+  private get needsForce(): boolean {
+    const isAnother = this.conflict.recreatedAt !== undefined && this.state.base.value !== undefined
+    return this.examined.mayBeStored || (isAnother && this.examined.head.value?.type === 'json')
   }
 
   /**
@@ -113,13 +122,15 @@ export class Question {
    */
   editsFor(answer: OfflineAnswer, now: number): KeyState | undefined {
     const { state, redone } = this
-    const { head, mayBeStored } = this.examined
+    const { head } = this.examined
     checkAnswer(answer, state)
     if (answer.action === 'later') return undefined
     if (answer.action === 'redo') {
-      if (mayBeStored && answer.force !== true) return undefined
-      // An empty log leaves the stored value.
-      if (redone === undefined || redone.log.length > 0) return redone
+      if (redone === undefined || (this.needsForce && answer.force !== true)) return undefined
+      // Puts whose TTL has passed, before the question or during it, leave the stored value.
+      const { expiry } = redone.local
+      if (redone.log.length > 0 && (expiry === head.expiry || !hasPassed(expiry, now)))
+        return redone
     }
     if (answer.action !== 'put') {
       const value = answer.action === 'delete' ? undefined : head.value
@@ -127,10 +138,7 @@ export class Question {
     }
     const { value, ttlMs } = answer
     checkTexts(value, state.key)
-    const own = state.local.expiry
-    const isSet = own > 0 && state.log.some((edit) => edit.op === 'put' && edit.expiry === own)
-    const pending = isSet && !hasPassed(own, now) ? own : undefined
-    const expiry = ttlMs === undefined ? pending : expiryAfter(ttlMs, now)
+    const expiry = ttlMs === undefined ? pendingExpiry(state, now) : expiryAfter(ttlMs, now)
     return this.withEdit({ op: 'put', value: copyOf(typedValue(value)), expiry })
   }
 
@@ -143,6 +151,13 @@ export class Question {
     const start = unedited(state, following(state.base, head))
     return appended(start, { ...operation, writer, sequence, date, since: at })
   }
+}
+
+/** The expiry that a pending put has set. If it has passed, its TTL starts again. */
+function pendingExpiry({ local: { expiry }, log }: KeyState, now: number): number | undefined {
+  const put = log.findLast((edit) => edit.op === 'put' && edit.expiry === expiry)
+  if (expiry === 0 || put === undefined) return undefined
+  return hasPassed(expiry, now) ? now + Math.max(1, expiry - put.date) : expiry
 }
 
 /** A bare value is no answer, or a stored document could be taken for one. */

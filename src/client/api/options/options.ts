@@ -194,7 +194,8 @@ export interface PutOptions extends OverwriteOptions {
   readonly keepExpiry?: boolean | undefined
   /**
    * For a document: how to merge the fields that both sides changed. For an integer,
-   * `{ '': 'counter' }` adds up both changes. Default: no rules.
+   * `{ '': 'counter' }` adds up both changes. For a list, `{ '': 'position' }` merges index by
+   * index. Default: no rules.
    */
   readonly merge?: MergeRules | undefined
 }
