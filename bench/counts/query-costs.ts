@@ -39,13 +39,9 @@ const MEMORY_MIB = 512
 async function onCluster(
   measure: (kv: RingKvClient, cluster: Cluster) => Promise<Target[]>,
 ): Promise<Target[]> {
-  const cluster = await startCluster({ startTimeoutMs: TIMEOUT_MS })
-  try {
-    const kv = await cluster.connect({ timeoutMs: TIMEOUT_MS })
-    return await measure(kv, cluster).finally(() => kv.close())
-  } finally {
-    await cluster.destroy()
-  }
+  await using cluster = await startCluster({ startTimeoutMs: TIMEOUT_MS })
+  const kv = await cluster.connect({ timeoutMs: TIMEOUT_MS })
+  return await measure(kv, cluster).finally(() => kv.close())
 }
 
 function define(kv: RingKvClient, indexes: Record<string, `/${string}`[]>) {

@@ -58,54 +58,50 @@ async function secondsOf(run: () => Promise<unknown>): Promise<number> {
 }
 
 const flags = ['--memory', `${memory}MiB`]
-const cluster = await startCluster({ shards, flags, startTimeoutMs: WAIT_MAX_MS })
-try {
-  const pids = pidsOf(cluster)
-  const holders = { metricsPorts: [...cluster.metricsPorts] }
-  const prepared = (): Promise<number> => totalOf(holders, 'ringkv_txn_prepared')
-  const unlocked = () =>
-    eventually('no locks are held', async () => (await prepared()) === 0, WAIT_MAX_MS, 200)
-  const reader = await cluster.connect()
-  await kvctl(cluster, 'config set balance=0')
-  const gateway = await cluster.join()
-  const kv = new Client(gateway.listen, credentials.createInsecure(), {
-    'grpc.enable_http_proxy': 0,
-  })
-  await settled(pids)
-  const electionsBefore = await electionsOf(holders)
-  pids.forEach(resetPeak)
+await using cluster = await startCluster({ shards, flags, startTimeoutMs: WAIT_MAX_MS })
+const pids = pidsOf(cluster)
+const holders = { metricsPorts: [...cluster.metricsPorts] }
+const prepared = (): Promise<number> => totalOf(holders, 'ringkv_txn_prepared')
+const unlocked = () =>
+  eventually('no locks are held', async () => (await prepared()) === 0, WAIT_MAX_MS, 200)
+const reader = await cluster.connect()
+await kvctl(cluster, 'config set balance=0')
+const gateway = await cluster.join()
+const kv = new Client(gateway.listen, credentials.createInsecure(), {
+  'grpc.enable_http_proxy': 0,
+})
+await settled(pids)
+const electionsBefore = await electionsOf(holders)
+pids.forEach(resetPeak)
 
-  const seconds: number[] = []
-  for (let round = 0; round < rounds; round++) {
-    seconds.push(await secondsOf(() => incrementAll(kv)))
-    await unlocked()
-  }
-  console.log(`commits: ${seconds.map(shown).join(', ')} s`)
-
-  const gatewayMib = peakMib(gateway.process!.pid)
-  const interrupted = incrementAll(kv).catch(() => undefined)
-  // The prepares are sent by then, and the last vote has not arrived.
-  await pause(Math.min(...seconds) * 500)
-  await gateway.kill()
-  await interrupted
-  kv.close()
-  let abandoned = 0
-  const recoverySeconds = await secondsOf(async () => {
-    await pause(IN_FLIGHT_MS)
-    abandoned = await prepared()
-    await unlocked()
-  })
-  console.log(`from the kill until no locks are held: ${shown(recoverySeconds)} s`)
-
-  const entries = await Promise.all(keys.map((key) => reader.get(key)))
-  checkTargets({
-    requirements: [
-      ['prepare records that the gateway left', abandoned, '≥', 1],
-      ['distinct values of the keys', new Set(entries.map((entry) => entry?.value)).size, '≤', 1],
-      ['elections', (await electionsOf(holders)) - electionsBefore, '≤', 0],
-      ['peak memory of a node, MiB', Math.max(gatewayMib, ...pids.map(peakMib)), '≤', memory],
-    ],
-  })
-} finally {
-  await cluster.destroy()
+const seconds: number[] = []
+for (let round = 0; round < rounds; round++) {
+  seconds.push(await secondsOf(() => incrementAll(kv)))
+  await unlocked()
 }
+console.log(`commits: ${seconds.map(shown).join(', ')} s`)
+
+const gatewayMib = peakMib(gateway.process!.pid)
+const interrupted = incrementAll(kv).catch(() => undefined)
+// The prepares are sent by then, and the last vote has not arrived.
+await pause(Math.min(...seconds) * 500)
+await gateway.kill()
+await interrupted
+kv.close()
+let abandoned = 0
+const recoverySeconds = await secondsOf(async () => {
+  await pause(IN_FLIGHT_MS)
+  abandoned = await prepared()
+  await unlocked()
+})
+console.log(`from the kill until no locks are held: ${shown(recoverySeconds)} s`)
+
+const entries = await Promise.all(keys.map((key) => reader.get(key)))
+checkTargets({
+  requirements: [
+    ['prepare records that the gateway left', abandoned, '≥', 1],
+    ['distinct values of the keys', new Set(entries.map((entry) => entry?.value)).size, '≤', 1],
+    ['elections', (await electionsOf(holders)) - electionsBefore, '≤', 0],
+    ['peak memory of a node, MiB', Math.max(gatewayMib, ...pids.map(peakMib)), '≤', memory],
+  ],
+})

@@ -5,10 +5,9 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   readdirSync,
   readFileSync,
-  rmSync,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -59,29 +58,25 @@ export function addNode(target: string): void {
     throw new Error(
       'the Node.js of a package is fetched with micromamba: install that, or leave Node.js out with --no-node',
     )
-  const directory = mkdtempSync(join(tmpdir(), 'ringkv-node-'))
-  try {
-    const packages = fetchPackages(directory)
-    const whole = join(directory, 'whole')
-    for (const path of packages) {
-      copyLibraries(join(path, 'lib'), join(whole, 'lib'))
-      const licences = join(path, 'info', 'licenses')
-      const name = basename(path).replace(/-[^-]+-[^-]+$/, '')
-      if (existsSync(licences))
-        cpSync(licences, join(target, 'licenses', name), { recursive: true })
-    }
-    const node = packages.map((path) => join(path, 'bin', 'node')).find(existsSync)!
-    for (const root of [whole, target]) {
-      mkdirSync(join(root, 'bin'), { recursive: true })
-      copyFileSync(node, join(root, 'bin', 'node'))
-    }
-    mkdirSync(join(target, 'lib'))
-    for (const library of librariesOf(join(whole, 'bin', 'node')))
-      copyFileSync(join(whole, 'lib', library), join(target, 'lib', library))
-    relocateOpenSsl(join(target, 'lib', 'libcrypto.so.3'))
-  } finally {
-    rmSync(directory, { recursive: true })
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'ringkv-node-'))
+  const directory = temporary.path
+  const packages = fetchPackages(directory)
+  const whole = join(directory, 'whole')
+  for (const path of packages) {
+    copyLibraries(join(path, 'lib'), join(whole, 'lib'))
+    const licences = join(path, 'info', 'licenses')
+    const name = basename(path).replace(/-[^-]+-[^-]+$/, '')
+    if (existsSync(licences)) cpSync(licences, join(target, 'licenses', name), { recursive: true })
   }
+  const node = packages.map((path) => join(path, 'bin', 'node')).find(existsSync)!
+  for (const root of [whole, target]) {
+    mkdirSync(join(root, 'bin'), { recursive: true })
+    copyFileSync(node, join(root, 'bin', 'node'))
+  }
+  mkdirSync(join(target, 'lib'))
+  for (const library of librariesOf(join(whole, 'bin', 'node')))
+    copyFileSync(join(whole, 'lib', library), join(target, 'lib', library))
+  relocateOpenSsl(join(target, 'lib', 'libcrypto.so.3'))
 }
 
 /**

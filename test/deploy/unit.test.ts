@@ -1,7 +1,7 @@
 /** Checks the systemd unit with systemd's own tools, if they are installed. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { FATAL_EXIT_CODES } from '../../src/base/errors.ts'
@@ -65,25 +65,22 @@ describe('the systemd unit', () => {
   })
 
   it('is valid for systemd, and confines the node', function () {
-    const folder = mkdtempSync(join(tmpdir(), 'ringkv-unit-'))
-    try {
-      const file = join(folder, 'ringkv@.service')
-      // systemd checks that the program exists, and it is not installed here.
-      writeFileSync(file, UNIT.replace(/^(ExecStart\w*=\+?)\S+/gm, '$1/bin/true'))
-      mkdirSync(join(folder, 'ringkv@7400.service.d'))
-      const own = unitOf(TOPOLOGY, TOPOLOGY.hosts[0]!.nodes[0]!)
-      writeFileSync(join(folder, 'ringkv@7400.service.d', 'node.conf'), own)
-      const analyze = (...args: readonly string[]) =>
-        spawnSync('systemd-analyze', args, { encoding: 'utf8' })
-      const verified = analyze('verify', join(folder, 'ringkv@7400.service'))
-      if (verified.error !== undefined) this.skip()
-      assert.equal(verified.status, 0, verified.stderr)
-      assert.equal(verified.stderr, '')
-      const { stdout } = analyze('security', '--offline=true', file)
-      const exposure = Number(/exposure level.*: ([\d.]+)/.exec(stdout)?.[1])
-      assert(exposure <= EXPOSURE_MOST, `exposure ${exposure}`)
-    } finally {
-      rmSync(folder, { recursive: true, force: true })
-    }
+    using temporary = mkdtempDisposableSync(join(tmpdir(), 'ringkv-unit-'))
+    const folder = temporary.path
+    const file = join(folder, 'ringkv@.service')
+    // systemd checks that the program exists, and it is not installed here.
+    writeFileSync(file, UNIT.replace(/^(ExecStart\w*=\+?)\S+/gm, '$1/bin/true'))
+    mkdirSync(join(folder, 'ringkv@7400.service.d'))
+    const own = unitOf(TOPOLOGY, TOPOLOGY.hosts[0]!.nodes[0]!)
+    writeFileSync(join(folder, 'ringkv@7400.service.d', 'node.conf'), own)
+    const analyze = (...args: readonly string[]) =>
+      spawnSync('systemd-analyze', args, { encoding: 'utf8' })
+    const verified = analyze('verify', join(folder, 'ringkv@7400.service'))
+    if (verified.error !== undefined) this.skip()
+    assert.equal(verified.status, 0, verified.stderr)
+    assert.equal(verified.stderr, '')
+    const { stdout } = analyze('security', '--offline=true', file)
+    const exposure = Number(/exposure level.*: ([\d.]+)/.exec(stdout)?.[1])
+    assert(exposure <= EXPOSURE_MOST, `exposure ${exposure}`)
   })
 })

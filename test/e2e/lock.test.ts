@@ -1,7 +1,7 @@
 /** `kvctl lock` with real processes. */
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Child, type ChildOptions } from './harness/child.ts'
@@ -66,27 +66,24 @@ describe('kvctl lock', () => {
   }
 
   it('runs commands in turn, with their arguments, exit codes and increasing tokens', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'ringkv-lock-'))
-    try {
-      const log = join(directory, 'log')
-      const script = 'echo "$RINGKV_LOCK_TOKEN" >> "$0"; echo "$@"; read x; echo 0 >> "$0"; exit 7'
-      const args = ['-o', 'json', '--help', '--', '$HOME; x']
-      const first = lock('lock:turns', LONG, ['sh', '-c', script, log, ...args])
-      await first.waitForOutput(args.join(' '))
-      const second = lock('lock:turns', LONG, ['sh', '-c', script, log])
-      second.endInput('\n')
-      const refused = lock('lock:turns', ['--wait', '0s'], ['echo', 'ran'])
-      assert.deepEqual([(await refused.exit()).code, refused.stdout], [4, ''])
-      assert.match(refused.stderr, /"lock:turns" is held by another client/)
-      first.endInput('\n')
-      for (const child of [first, second]) {
-        assert.deepEqual([(await child.exit()).code, child.stderr], [7, ''])
-      }
-      const [early, end, late] = readFileSync(log, 'utf8').split('\n').map(Number)
-      assert(early! > 0 && end === 0 && late! > early!)
-    } finally {
-      rmSync(directory, { recursive: true })
+    using temporary = mkdtempDisposableSync(join(tmpdir(), 'ringkv-lock-'))
+    const directory = temporary.path
+    const log = join(directory, 'log')
+    const script = 'echo "$RINGKV_LOCK_TOKEN" >> "$0"; echo "$@"; read x; echo 0 >> "$0"; exit 7'
+    const args = ['-o', 'json', '--help', '--', '$HOME; x']
+    const first = lock('lock:turns', LONG, ['sh', '-c', script, log, ...args])
+    await first.waitForOutput(args.join(' '))
+    const second = lock('lock:turns', LONG, ['sh', '-c', script, log])
+    second.endInput('\n')
+    const refused = lock('lock:turns', ['--wait', '0s'], ['echo', 'ran'])
+    assert.deepEqual([(await refused.exit()).code, refused.stdout], [4, ''])
+    assert.match(refused.stderr, /"lock:turns" is held by another client/)
+    first.endInput('\n')
+    for (const child of [first, second]) {
+      assert.deepEqual([(await child.exit()).code, child.stderr], [7, ''])
     }
+    const [early, end, late] = readFileSync(log, 'utf8').split('\n').map(Number)
+    assert(early! > 0 && end === 0 && late! > early!)
   })
 
   it('passes a signal on to the whole command, and releases the lock', async () => {

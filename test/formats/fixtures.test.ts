@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { RELEASE } from '../../src/base/release.ts'
@@ -16,17 +16,14 @@ describe('format fixtures', () => {
   })
 
   it('include one that was written with every format of this build', () => {
-    const directory = mkdtempSync(join(tmpdir(), 'ringkv-fixture-'))
-    try {
-      const lines = unpackFixture(newest, 'stopped', directory).version.split('\n')
-      for (const [name, version] of Object.entries(FORMATS)) {
-        assert.ok(
-          lines.includes(`${name} ${version}`),
-          `the format "${name}" has changed: it needs a new cluster version and a fixture`,
-        )
-      }
-    } finally {
-      rmSync(directory, { recursive: true })
+    using temporary = mkdtempDisposableSync(join(tmpdir(), 'ringkv-fixture-'))
+    const directory = temporary.path
+    const lines = unpackFixture(newest, 'stopped', directory).version.split('\n')
+    for (const [name, version] of Object.entries(FORMATS)) {
+      assert.ok(
+        lines.includes(`${name} ${version}`),
+        `the format "${name}" has changed: it needs a new cluster version and a fixture`,
+      )
     }
   })
 })

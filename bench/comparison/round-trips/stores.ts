@@ -42,15 +42,11 @@ export type WithStore = <Result>(
 ) => Promise<Result>
 
 export const withRingKv: WithStore = async (links, random, use) => {
-  const cluster = await startCluster({ proxy: links.to })
-  try {
-    const connect = () => cluster.connect({ timeoutMs: TIMEOUT_MS }, cluster.advertised)
-    const [kv, other] = [await connect(), await connect()]
-    const operations = await loadOperations(kv, random)
-    return await use({ operations, raftGroups: cluster.shards, put: (key) => other.put(key, '0') })
-  } finally {
-    await cluster.destroy()
-  }
+  await using cluster = await startCluster({ proxy: links.to })
+  const connect = () => cluster.connect({ timeoutMs: TIMEOUT_MS }, cluster.advertised)
+  const [kv, other] = [await connect(), await connect()]
+  const operations = await loadOperations(kv, random)
+  return await use({ operations, raftGroups: cluster.shards, put: (key) => other.put(key, '0') })
 }
 
 /** Requests go directly to the leader. etcd has no queries. */

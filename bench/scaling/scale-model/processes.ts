@@ -58,37 +58,33 @@ export interface Measured extends Result<Sample> {
 }
 
 export async function measureProcesses(layout: Layout, plan: Plan): Promise<Measured> {
-  const cluster = await startCluster({
+  await using cluster = await startCluster({
     ...layout,
     flags: NODE_FLAGS,
     startTimeoutMs: WITHIN_MS,
   })
-  try {
-    await kvctl(cluster, `config set loadSplitReplicas=0 splitMinBytes=${2 ** 34}`)
-    if (layout.shards !== 'default') await spreadLeaders(cluster)
-    const pids = pidsOf(cluster)
-    const kv = await cluster.connect({ timeoutMs: TIMEOUT_MS })
-    const operations = operationsOf(kv, layout.nodes, new SeededRandom(1))
-    const inFlight = plan.callers * layout.nodes
-    const warmAt = mean(pids.map(cpuSeconds)) + plan.warmUp
-    await fill(kv, ACCOUNTS_PER_NODE * layout.nodes)
-    // The workloads run together, or V8 would optimize for one and then start again for the next.
-    const mixed = startLoad((index) => operations[WORKLOADS[index % WORKLOADS.length]!](), {
-      inFlight,
-    })
-    const isWarm = (): boolean => mean(pids.map(cpuSeconds)) >= warmAt
-    await eventually('the nodes are warm', isWarm, WITHIN_MS, 200).finally(() => mixed.stop())
-    await mixed.finished()
+  await kvctl(cluster, `config set loadSplitReplicas=0 splitMinBytes=${2 ** 34}`)
+  if (layout.shards !== 'default') await spreadLeaders(cluster)
+  const pids = pidsOf(cluster)
+  const kv = await cluster.connect({ timeoutMs: TIMEOUT_MS })
+  const operations = operationsOf(kv, layout.nodes, new SeededRandom(1))
+  const inFlight = plan.callers * layout.nodes
+  const warmAt = mean(pids.map(cpuSeconds)) + plan.warmUp
+  await fill(kv, ACCOUNTS_PER_NODE * layout.nodes)
+  // The workloads run together, or V8 would optimize for one and then start again for the next.
+  const mixed = startLoad((index) => operations[WORKLOADS[index % WORKLOADS.length]!](), {
+    inFlight,
+  })
+  const isWarm = (): boolean => mean(pids.map(cpuSeconds)) >= warmAt
+  await eventually('the nodes are warm', isWarm, WITHIN_MS, 200).finally(() => mixed.stop())
+  await mixed.finished()
 
-    const figures = {} as Record<Workload, Sample>
-    for (const workload of WORKLOADS)
-      figures[workload] = await sample(cluster, operations[workload], inFlight, plan.seconds)
-    const { shards } = await cluster.node(1).admin.call('Status')
-    const leaders = await leadingNodes(cluster)
-    return { layout, shards, leaders, figures }
-  } finally {
-    await cluster.destroy()
-  }
+  const figures = {} as Record<Workload, Sample>
+  for (const workload of WORKLOADS)
+    figures[workload] = await sample(cluster, operations[workload], inFlight, plan.seconds)
+  const { shards } = await cluster.node(1).admin.call('Status')
+  const leaders = await leadingNodes(cluster)
+  return { layout, shards, leaders, figures }
 }
 
 async function leadingNodes(cluster: Cluster): Promise<number> {

@@ -368,6 +368,10 @@ export class Cluster {
     this.network?.remove()
     if (!this.isKept) rmSync(this.directory, { recursive: true, force: true })
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.destroy()
+  }
 }
 
 export function tlsFlags({ ca, certificate, key }: CredentialFiles): string[] {

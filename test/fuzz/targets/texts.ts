@@ -1,5 +1,5 @@
 /** Fuzz targets for user-supplied files: settings, topologies, certificates and kvctl input. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { decodeText } from '../../../src/base/text-encoding.ts'
@@ -27,14 +27,11 @@ const [HOST] = readTopology(EXAMPLE.toString(), 'cluster.yaml').hosts
 
 /** Calls `use` with the path of a file that has this content. */
 function asFile<T>(content: Buffer, use: (path: string) => T): T {
-  const directory = mkdtempSync(join(tmpdir(), 'ringkv-fuzz-'))
-  try {
-    const path = join(directory, 'file')
-    writeFileSync(path, content)
-    return use(path)
-  } finally {
-    rmSync(directory, { recursive: true })
-  }
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'ringkv-fuzz-'))
+  const directory = temporary.path
+  const path = join(directory, 'file')
+  writeFileSync(path, content)
+  return use(path)
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
