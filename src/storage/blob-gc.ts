@@ -11,7 +11,7 @@
  * rewrites only the SSTables that refer to these files, and one at a time, because a compaction
  * needs space for its output and cannot be canceled when the engine closes.
  */
-import type { BlobFile, Layout, Table } from './rocks-layout.ts'
+import { largestStepAt, type BlobFile, type Layout, type Table } from './rocks-layout.ts'
 
 export interface Sizes {
   /** Bytes on disk of the SSTables, of the blob files, and of the dead values in the blob files. */
@@ -28,6 +28,13 @@ export interface DiskRoom {
   readonly isShort: boolean
 }
 
+export interface MoveCost {
+  /** The most bytes of values that are relocated. */
+  readonly liveBytes: number
+  /** The most bytes of SSTables that are rewritten at once. */
+  readonly tableBytes: number
+}
+
 /** The database operations that blob GC needs. */
 export interface BlobDatabase {
   sizes(): Promise<Sizes>
@@ -36,9 +43,8 @@ export interface BlobDatabase {
   /**
    * Rewrites the table, and relocates its values out of the oldest `share` (0 to 1) of the blob
    * files. Resolves to false, and does nothing, if the disk has too little free space.
-   * @param liveBytes the most that it relocates
    */
-  moveValues(table: Table, share: number, liveBytes: number): Promise<boolean>
+  moveValues(table: Table, share: number, cost: MoveCost): Promise<boolean>
 }
 
 const MIB = 2 ** 20
@@ -117,6 +123,7 @@ async function pass(database: BlobDatabase, last: number, tableCount: number): P
     // RocksDB rounds down.
     const share = Math.min(1, (left.length + 0.5) / blobFiles.length)
     const liveBytes = left.reduce((sum, file) => sum + file.liveBytes, 0)
-    if (!(await database.moveValues(table, share, liveBytes))) return
+    const tableBytes = largestStepAt(tables, table.firstKey)
+    if (!(await database.moveValues(table, share, { liveBytes, tableBytes }))) return
   }
 }

@@ -27,7 +27,9 @@ async function movesIn(
   const ssts = Array.from({ length: referring + 1 }, (_, index) => ({
     number: ++numbers,
     bytes: index === 0 ? tables * MIB : 0,
+    level: 6,
     firstKey: Buffer.of(index),
+    lastKey: Buffer.of(index),
     oldestBlob: index === 0 ? Infinity : 1,
   }))
   const moves: string[] = []
