@@ -24,7 +24,8 @@ import type { NodeContext } from '../../common/context/node-context.ts'
 const CHECK_INTERVAL_MS = 20_000
 /**
  * A shard is compacted once its collected bytes reach this fraction of its remaining bytes. While
- * the disk is too full for writes, any amount will do.
+ * the disk is too full for writes, half of the node's average will do. Those shards have at least
+ * half of the garbage, and they need not wait for the rewrite of shards that have next to none.
  */
 const COLLECTED_RATIO_MIN = 1 / 4
 /** Minimum number of bytes that a round of compactions must reclaim, over all shards. */
@@ -49,6 +50,13 @@ const NOTHING: Collected = { atLastCheck: 0, atLastCompaction: 0 }
 
 interface Machine extends Pick<ShardMachine, 'segment' | 'collectedBytes' | 'usage' | 'gcPoint'> {
   readonly garbage: Pick<ShardMachine['garbage'], 'dues'>
+}
+
+/** The bytes of a shard that a compaction would reclaim, and those that it would keep. */
+interface Garbage {
+  readonly machine: Machine
+  readonly deleted: number
+  readonly remaining: number
 }
 
 /** Consecutive segments. Shards share a segment after a split. */
@@ -84,16 +92,17 @@ export class Compactions {
     const nowMs = this.options.clock.monotonicMs()
     if (this.running || nowMs < this.nextCheckMs) return
     this.nextCheckMs = nowMs + CHECK_INTERVAL_MS
-    const ratioMin = this.options.isDiskFull() ? 0 : COLLECTED_RATIO_MIN
-    const due: Machine[] = []
-    let bytes = 0
+    const shards: Garbage[] = []
     for (const { machine } of this.options.replicas()) {
       const deleted = this.reclaimableBytes(machine)
-      if (deleted === 0 || deleted < remainingBytes(machine) * ratioMin) continue
-      due.push(machine)
-      bytes += deleted
+      if (deleted > 0) shards.push({ machine, deleted, remaining: remainingBytes(machine) })
     }
-    if (bytes >= RECLAIM_BYTES_MIN) void this.compact(due)
+    const isDiskFull = this.options.isDiskFull()
+    const average = sumOf(shards, 'deleted') / Math.max(1, sumOf(shards, 'remaining'))
+    const ratioMin = Math.min(COLLECTED_RATIO_MIN, isDiskFull ? average / 2 : Infinity)
+    const due = shards.filter(({ deleted, remaining }) => deleted >= remaining * ratioMin)
+    if (sumOf(due, 'deleted') >= RECLAIM_BYTES_MIN)
+      void this.compact(due.map(({ machine }) => machine))
   }
 
   close(): void {
@@ -191,6 +200,10 @@ export class Compactions {
     }
     return [...spans.values()].sort((a, b) => a.first - b.first)
   }
+}
+
+function sumOf(shards: readonly Garbage[], field: 'deleted' | 'remaining'): number {
+  return shards.reduce((sum, shard) => sum + shard[field], 0)
 }
 
 function joined(a: Span, b: Span): Span {

@@ -97,6 +97,13 @@ describe('compactions', () => {
     assert.deepEqual(compacted, ['all of 7'])
   })
 
+  it('do not rewrite a shard with next to no garbage, even while the disk is full', async () => {
+    isDiskFull = true
+    shards = [shard(6, 1000, 9000 * MIB), shard(7, 30 * MIB, 900 * MIB), shard(8, 1, 9000 * MIB)]
+    await minutes(5)
+    assert.deepEqual(compacted, [7, 7, 7])
+  })
+
   it('compact a shard once, after garbage collection has finished', async () => {
     shards = [shard(7, 20 * MIB, 30 * MIB)]
     await minutes(1)
