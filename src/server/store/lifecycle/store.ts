@@ -134,6 +134,7 @@ export class Store extends Replicas implements ReplicaOwner {
       room: new DiskRoom({
         freeBytes: () => freeBytesOf(resources()),
         reserveBytes: config.diskReserve,
+        grownReserveBytes: () => resources().diskReserveBytes,
         isLearner: (shard) => {
           const descriptor = cluster.view.descriptorOf(shard)
           return descriptor !== undefined && replicaOn(descriptor, self)?.role === 'learner'

@@ -9,6 +9,8 @@ export interface DiskRoomOptions {
   readonly freeBytes: () => number
   /** The setting `diskReserve`. */
   readonly reserveBytes: number
+  /** The reserve, if it has grown beyond the setting. */
+  readonly grownReserveBytes?: () => number | undefined
   /** Whether the local replica of the shard is a learner. */
   readonly isLearner: (shard: ShardId) => boolean
 }
@@ -23,13 +25,15 @@ export class DiskRoom {
 
   /**
    * The bytes available to a snapshot of the shard. A learner leaves the disk reserve free. A voter
-   * may use half of it, because its shard may need it for a quorum, even to delete data.
+   * leaves only half of the setting, because its shard may need it for a quorum, even to delete data.
    */
   bytesFor(shard: ShardId): number {
-    const { freeBytes, reserveBytes, isLearner } = this.options
+    const { freeBytes, reserveBytes, grownReserveBytes, isLearner } = this.options
     let free = freeBytes()
     for (const [other, bytes] of this.reserved) if (other !== shard) free -= bytes
-    const kept = isLearner(shard) ? reserveBytes : Math.min(reserveBytes, free) / 2
+    const kept = isLearner(shard)
+      ? (grownReserveBytes?.() ?? reserveBytes)
+      : Math.min(reserveBytes, free) / 2
     return Math.max(0, Math.floor(free - kept))
   }
 

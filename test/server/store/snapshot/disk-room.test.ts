@@ -17,6 +17,16 @@ describe('the disk room for snapshots', () => {
     ])
   })
 
+  it('excludes a reserve that has grown only for a learner', () => {
+    const room = new DiskRoom({
+      freeBytes: () => 1000,
+      reserveBytes: 100,
+      grownReserveBytes: () => 700,
+      isLearner: (id) => id === LEARNER,
+    })
+    assert.deepEqual(both(room), [300, 950])
+  })
+
   it('excludes what other transfers have yet to write', () => {
     const room = roomWith(1000)
     room.reserve(LEARNER, 600)
