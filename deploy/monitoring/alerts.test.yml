@@ -310,6 +310,24 @@ tests:
         eval_time: 47m
         exp_samples: [{ labels: '{alertname="RingKVDiskAlmostFull", cluster="c"}', value: 1 }]
 
+  - name: free space nears a reserve that is more than a tenth
+    interval: 1m
+    input_series:
+      - *scraped
+      - series: ringkv_disk_free_bytes{cluster="c", instance="a"}
+        values: 270x51
+      - series: ringkv_disk_size_bytes{cluster="c", instance="a"}
+        values: 1000x51
+      - series: ringkv_disk_reserve_bytes{cluster="c", instance="a"}
+        values: 179x40 181x10
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 40m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 47m
+        exp_samples: [{ labels: '{alertname="RingKVDiskAlmostFull", cluster="c"}', value: 1 }]
+
   - name: a disk that fills quickly counts once it is more than 60% full
     interval: 1m
     input_series:

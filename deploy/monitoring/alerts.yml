@@ -141,7 +141,12 @@ groups:
   - name: ringkv-resources
     rules:
       - alert: RingKVDiskAlmostFull
-        expr: ringkv_disk_free_bytes / ringkv_disk_size_bytes < 0.1
+        expr: |
+          ringkv_disk_free_bytes / ringkv_disk_size_bytes < 0.1
+          or (
+            ringkv_disk_free_bytes / ringkv_disk_size_bytes
+            and ringkv_disk_free_bytes < 1.5 * ringkv_disk_reserve_bytes
+          )
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -261,6 +261,11 @@ const CLUSTER = [
 
 const STORAGE = [
   gauge('ringkv_disk_free_bytes', 'Free bytes on the data disk.', ({ node }) => node.diskFreeBytes),
+  gauge(
+    'ringkv_disk_reserve_bytes',
+    'Free bytes on the data disk below which the node rejects writes.',
+    ({ node }) => node.diskReserveBytes,
+  ),
   gauge('ringkv_disk_size_bytes', 'Size of the data disk.', ({ node }) => node.diskTotalBytes),
   counter(
     'ringkv_cache_reads_total',

@@ -33,6 +33,7 @@ export interface NodeMeasures extends ShardMeasures {
   readonly indexRowsWritten: number
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number
+  readonly diskReserveBytes: number
   /** Shares from 0 to 1; both are 0 until the first measurement. */
   readonly cpuBusy: number
   readonly cpuSpare: number

@@ -33,6 +33,7 @@ export function sampleMeasurement(): Measurement {
       cacheBytes: 115,
       diskFreeBytes: 116,
       diskTotalBytes: 117,
+      diskReserveBytes: 1117,
       memoryBytes: 118,
       cpuBusy: 0.875,
       cpuSpare: 0.125,

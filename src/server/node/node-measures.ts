@@ -8,6 +8,7 @@ import { isShortOfCpu } from '../../placement/scheduler/cpu-load.ts'
 import { decodeWork } from '../../placement/scheduler/placement-work.ts'
 import type { WaitingCode } from '../../placement/scheduler/waiting.ts'
 import type { NodeRecord } from '../../placement/state/nodes.ts'
+import { diskReserveOf } from '../common/context/environment.ts'
 import type { NodeContext } from '../common/context/node-context.ts'
 import { buildMeasures, indexBuilds } from '../store/maintenance/index-builds.ts'
 import type { Maintenance } from '../store/maintenance/maintenance.ts'
@@ -57,6 +58,7 @@ export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<N
     nodes,
     diskFreeBytes,
     diskTotalBytes,
+    diskReserveBytes: diskReserveOf(context),
     cpuBusy: cpuLoad?.busy ?? 0,
     cpuSpare: cpuLoad?.spare ?? 0,
     isShortOfCpu: isShortOfCpu(cpuLoad),
