@@ -57,6 +57,8 @@ const INTRODUCED_IN = {
   countsDocumentsOnce: 10,
   /** An entry that defers commands on large values still applies those on small ones. */
   admitsSmallCommands: 10,
+  /** A split divides history by a share of its own. Before: by that of the heads. */
+  dividesHistory: 12,
   /** Rewritten bytes are limited (shard/evaluation/rewrites.ts). Before: only parsed JSON. */
   limitsRewrites: 9,
   /** A version that is over twice the size of its successor is never stored as a delta. */

@@ -224,6 +224,7 @@ const ROWS: Record<Rule, Row> = {
     'UNSEEN_VALUE',
     (s) => s.late(int(2), { context: markedUnseen(s.store(int(1))) }),
   ],
+  dividesHistory: [12, false, true, historyStaysAfterSplit],
   collectsConflicts: [11, 1, 0, conflictsOfDroppedKeyspace],
   datesCreations: [11, undefined, T0, creationTimeAfterOverwrite],
   addsOnlyCounts: [11, '8', 'INCOMPATIBLE', (s) => s.merge(int(10), int(9), int(9))],
@@ -261,6 +262,16 @@ const ROWS: Record<Rule, Row> = {
   ],
   keepsHiddenExpiry: [12, 0, LATER, expiryAfterHidingIt],
   explainsExpiries: [12, undefined, LATER, expiryInConflict],
+}
+
+/** The child gets all of the heads, and by the first share none of the history. */
+function historyStaysAfterSplit(s: Story): boolean {
+  for (const value of [1, 2]) s.store(int(value))
+  const shares = [0, 1_000_000].map((millionths) => ({ keyspace: KEYSPACE, millionths }))
+  s.run(test.split(s.machine, 1, { shares }))
+  const [left] = s.machine.usage()
+  assert.equal(left!.keys, 0)
+  return left!.historyBytes > 0
 }
 
 function scanBesideOtherPartition(s: Story): string {

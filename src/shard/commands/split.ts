@@ -164,7 +164,7 @@ export function splitOff(context: EntryContext, planned: PlannedSplit): ShardSta
     descriptor,
     confState,
     gcPoints: new Map(state.gcPoints),
-    usage: usageOf(state, shares),
+    usage: usageOf(context, shares),
     dropped: state.dropped.copy(),
     inherits: [state.shard, ...state.inherits],
   }
@@ -185,14 +185,17 @@ export function splitOff(context: EntryContext, planned: PlannedSplit): ShardSta
 }
 
 function usageOf(
-  state: ShardState,
+  { state, evaluation }: EntryContext,
   shares: readonly KeyspaceShare[],
 ): Map<KeyspaceId, KeyspaceUsage> {
-  const shareOf = new Map(shares.map(({ keyspace, millionths }) => [keyspace, millionths]))
+  const sharesOf = Map.groupBy(shares, ({ keyspace }) => keyspace)
+  const fraction = (share?: KeyspaceShare): number =>
+    Math.min(share?.millionths ?? HALF, MILLION) / MILLION
   return new Map(
     [...state.usage].map(([keyspace, usage]) => {
-      const millionths = Math.min(shareOf.get(keyspace) ?? HALF, MILLION)
-      return [keyspace, usage.divide(millionths / MILLION)]
+      const own = sharesOf.get(keyspace) ?? []
+      const ofHistory = own.at(evaluation.dividesHistory ? 0 : -1)
+      return [keyspace, usage.divide(fraction(own.at(-1)), fraction(ofHistory))]
     }),
   )
 }

@@ -262,7 +262,10 @@ export interface LowWaterMark {
   readonly lowWater: number
 }
 
-/** The share of a keyspace's rows that a split moves to the child, in millionths. */
+/**
+ * The share of a keyspace's rows that a split moves to the child, in millionths. If a split has two
+ * for a keyspace, the first is that of its history. Older evaluation versions use only the last.
+ */
 export interface KeyspaceShare {
   readonly keyspace: KeyspaceId
   readonly millionths: number

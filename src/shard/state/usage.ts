@@ -303,17 +303,23 @@ export class KeyspaceUsage {
   }
 
   /**
-   * Moves about the fraction `share` of all counts to a new object for the right-hand shard of a
-   * split.
+   * Moves about the fraction `share` of the heads, and `historyShare` of the history, to a new
+   * object for the right-hand shard of a split.
    */
-  divide(share: number): KeyspaceUsage {
+  divide(share: number, historyShare = share): KeyspaceUsage {
     const keys = Math.floor(this.permanentKeys * share)
     const bytes = Math.floor(this.permanentBytes * share)
     this.permanentKeys -= keys
     this.permanentBytes -= bytes
     this.estimated = true
     const { expiring, history } = this
-    return new KeyspaceUsage(keys, bytes, expiring.divide(share), history.divide(share), true)
+    return new KeyspaceUsage(
+      keys,
+      bytes,
+      expiring.divide(share),
+      history.divide(historyShare),
+      true,
+    )
   }
 
   write(writer: ByteWriter): void {

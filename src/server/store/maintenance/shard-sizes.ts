@@ -12,7 +12,7 @@
 import type { ShardId } from '../../../base/ids.ts'
 import { keyspaceBounds, type KeyBounds } from '../../../shard/rows/keys.ts'
 import { versionRanges } from '../../../shard/state/meta-row.ts'
-import { storedBytes, usesNothing } from '../../../shard/state/usage.ts'
+import { storedBytes, usesNothing, type KeyspaceUse } from '../../../shard/state/usage.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import { hasLargeValues, fractionAbove, spanOf, type SizeReader } from '../replica/split-share.ts'
 
@@ -37,6 +37,7 @@ type BytesBelow = (token: number) => number | Promise<number>
 export class ShardSizes {
   private readonly engine: SizeReader
   private readonly replicaOf: (shard: ShardId) => KvReplica | undefined
+  private readonly countsHistory: () => boolean
   /** Shards to measure, in FIFO order. */
   private readonly due = new Set<ShardId>()
   private readonly bytes = new Map<ShardId, number>()
@@ -44,7 +45,12 @@ export class ShardSizes {
   private changed: KvReplica[] = []
   private isMeasuring = false
 
-  constructor(engine: SizeReader, replicaOf: (shard: ShardId) => KvReplica | undefined) {
+  constructor(
+    engine: SizeReader,
+    replicaOf: (shard: ShardId) => KvReplica | undefined,
+    countsHistory = (): boolean => true,
+  ) {
+    this.countsHistory = countsHistory
     this.engine = engine
     this.replicaOf = replicaOf
   }
@@ -105,7 +111,9 @@ export class ShardSizes {
     const { shard, machine } = replica
     const meta = machine.internals.meta()
     const engineBytes = await this.sizeOf(versionRanges(meta))
-    const counted = [...machine.usage()].reduce((sum, use) => sum + storedBytes(use), 0)
+    const bytesOf = (use: KeyspaceUse): number =>
+      this.countsHistory() ? storedBytes(use) : use.bytes
+    const counted = [...machine.usage()].reduce((sum, use) => sum + bytesOf(use), 0)
     const bytes = Math.max(engineBytes, counted)
     const known = this.bytes.get(shard)
     const threshold = Math.max(CHANGE_BYTES_MIN, (known ?? 0) * CHANGE_RATIO_MIN)

@@ -18,7 +18,7 @@ import type { CommandOf, KeyspaceShare } from '../../../shard/messages/command.t
 import { rejected, type CommandCall, type CallRejection } from '../../common/calls/calls.ts'
 import type { ReplicaContext } from './replica-context.ts'
 import type { Proposals } from './proposals.ts'
-import { shareAbove } from './split-share.ts'
+import { rowShareAbove, shareAbove } from './split-share.ts'
 
 /** Maximum time for which new prepares are deferred, in milliseconds. */
 const DRAIN_TIMEOUT_MS = 1_000
@@ -136,10 +136,16 @@ export class SplitProposal {
     const { machine, environment } = this.replica
     const { segment, descriptor } = machine
     const extent = { segment, range: descriptor.range }
+    const { engine } = environment
+    const { token } = pending.command
     const shares: KeyspaceShare[] = []
     for (const usage of machine.usage()) {
-      const share = await shareAbove(environment.engine, extent, usage, pending.command.token)
-      shares.push({ keyspace: usage.keyspace, millionths: Math.round(share * MILLION) })
+      const add = (share: number | undefined): void => {
+        if (share !== undefined)
+          shares.push({ keyspace: usage.keyspace, millionths: Math.round(share * MILLION) })
+      }
+      if (usage.historyBytes > 0) add(await rowShareAbove(engine, extent, 'history', usage, token))
+      add(await shareAbove(engine, extent, usage, token))
     }
     pending.shares = shares
     this.tryPropose()

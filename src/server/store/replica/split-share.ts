@@ -61,11 +61,25 @@ export async function shareAbove(
   token: number,
 ): Promise<number> {
   if (hasLargeValues(usage)) return fractionAbove(await spanOf(engine, extent, usage), token)
-  const { segment, range } = extent
+  const share = await rowShareAbove(engine, extent, 'heads', usage, token)
+  return share ?? fractionAbove(extent.range, token)
+}
+
+/**
+ * Like `shareAbove`, for the rows of one table; undefined if there are too few to measure. The
+ * history may lie quite elsewhere than the heads, because a single key may have most of it.
+ */
+export async function rowShareAbove(
+  engine: SizeReader,
+  { segment, range }: ShardExtent,
+  table: 'heads' | 'history',
+  usage: KeyspaceUse,
+  token: number,
+): Promise<number | undefined> {
   const sizeOf = (start: number, end: number): Promise<number> => {
-    const { gte, lt } = keyspaceBounds('heads', segment, usage.keyspace, { start, end })
+    const { gte, lt } = keyspaceBounds(table, segment, usage.keyspace, { start, end })
     return engine.approximateSize(gte, lt)
   }
   const [below, above] = await Promise.all([sizeOf(range.start, token), sizeOf(token, range.end)])
-  return below + above === 0 ? fractionAbove(range, token) : above / (below + above)
+  return below + above === 0 ? undefined : above / (below + above)
 }

@@ -6,7 +6,16 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { timestamp, TOKEN_END } from '../../../../src/base/ids.ts'
 import { encodeCommand } from '../../../../src/shard/entries/command-codec.ts'
-import { operationId, prepare, put, SECOND, split, write } from '../../../shard/replica.ts'
+import { TABLE } from '../../../../src/shard/rows/keys.ts'
+import {
+  KEYSPACE,
+  operationId,
+  prepare,
+  put,
+  SECOND,
+  split,
+  write,
+} from '../../../shard/replica.ts'
 import { promisesSettle } from '../../promises.ts'
 import { outcomeOf, TestLeader, type TestCall } from './test-leader.ts'
 
@@ -40,6 +49,26 @@ describe('a leader that receives a split request', () => {
       )
       assert(command.shares.length > 0 && encodeCommand(command).length > 0)
     }
+  })
+
+  it('proposes the share of the history first, by where its rows lie', async () => {
+    const led = new TestLeader()
+    const use = { keyspace: KEYSPACE, keys: 100, bytes: 1_000, historyBytes: 2 ** 34 }
+    sinon.stub(led.machine, 'usage').callsFake(function* () {
+      yield use
+    })
+    // One key below the token has all the history.
+    sinon.stub(led.engine, 'approximateSize').callsFake((gte) => {
+      const isAbove = gte.readUInt32BE(9) === TOKEN
+      return Promise.resolve(gte[0] === TABLE.history && isAbove ? 0 : 1_000)
+    })
+    await ask(led)
+    const [command] = led.raft.batches.at(-1)!.commands
+    assert(command?.kind === 'split')
+    assert.deepEqual(
+      command.shares.map(({ millionths }) => millionths),
+      [0, 500_000],
+    )
   })
 
   it('waits until no locks are held or in flight, and defers new prepares meanwhile', async () => {
