@@ -1,9 +1,24 @@
 import assert from 'node:assert/strict'
 import { diskReserveOf } from '../../../src/server/common/context/environment.ts'
 import { ResourceMonitor } from '../../../src/server/process/resource-monitor.ts'
+import { isTooFullToBuild } from '../../../src/server/store/maintenance/index-worker.ts'
 import { DiskSpace } from '../../../src/server/store/replica/limits/disk-space.ts'
 
 describe('the reserve that the engine needs', () => {
+  it('pauses the build of an index only just above it', () => {
+    const pauses = (diskFreeBytes: number) =>
+      isTooFullToBuild({
+        config: { diskReserve: 256 },
+        resources: () => ({
+          diskFreeBytes,
+          diskReserveBytes: 1792,
+          diskTotalBytes: 0,
+          memoryBytes: 0,
+        }),
+      })
+    assert.deepEqual([1919, 1920].map(pauses), [true, false])
+  })
+
   it('replaces the setting, and rises only with a second measurement', async () => {
     const needed = [500, 300, 500, 500]
     const monitor = new ResourceMonitor('.', {

@@ -19,8 +19,8 @@ import { sweepIndex, type RowOwner } from '../../common/indexes/sweeper.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Store } from '../lifecycle/store.ts'
 
-/** The build pauses below this multiple of the disk reserve, before the node rejects writes. */
-const RESERVE_FACTOR = 1.5
+/** The build pauses this fraction of `diskReserve` above the reserve, before writes fail. */
+const RESERVE_MARGIN = 0.5
 /** A thorough or repeated sweep waits for this multiple of the duration of the last one. */
 const REST_FACTOR = 20
 /** Iterators step over deleted rows until a compaction. Fewer than this are not worth one. */
@@ -265,7 +265,7 @@ export class IndexWorker {
   }
 
   isDiskShort(): boolean {
-    return this.context.resources().diskFreeBytes < diskReserveOf(this.context) * RESERVE_FACTOR
+    return isTooFullToBuild(this.context)
   }
 
   private async unlessClosed(wait: Promise<void>): Promise<void> {
@@ -278,4 +278,9 @@ function definitionsOf({ id: keyspace, collections = [] }: Keyspace): IndexDefin
   return collections.flatMap(({ prefix, indexes }) =>
     indexes.map(({ fields, types }) => ({ keyspace, prefix, fields, types })),
   )
+}
+
+export function isTooFullToBuild(node: Parameters<typeof diskReserveOf>[0]): boolean {
+  const margin = node.config.diskReserve * RESERVE_MARGIN
+  return node.resources().diskFreeBytes < diskReserveOf(node) + margin
 }
