@@ -22,7 +22,7 @@ describe('the layout of a RocksDB database', () => {
     await engine.compact(key('a'), key('z'))
     await engine.write(new WriteBatch().deleteRange(key('x'), key('y')).put(key('c'), key('1')))
     await engine.flush()
-    const { tables, blobFiles } = parseLayout((await engine.property!('rocksdb.sstables'))!)
+    const { tables, blobFiles } = parseLayout((await engine.property('rocksdb.sstables'))!)
     await engine.close()
     assert.deepEqual(
       tables.map((t) => [t.level, String(t.firstKey), String(t.lastKey), t.oldestBlob]),
@@ -37,7 +37,7 @@ describe('the layout of a RocksDB database', () => {
 describe('blob GC of a table that overlaps others', () => {
   afterEach(() => sinon.restore())
 
-  /** Whether it compacts a table from key 0 to `last`, above 16 tables of 64 MiB with a key each. */
+  /** Whether it compacts a table of keys 0 to `last`, above 16 one-key tables of 64 MiB. */
   async function compacts(last: number, freeMib: number, errors = 0): Promise<boolean> {
     const hex = (key: number) => Buffer.of(key).toString('hex').toUpperCase()
     const table = (number: number, mib: number, from: number, to: number) =>

@@ -25,7 +25,7 @@ export class DiskRoom {
 
   /**
    * The bytes available to a snapshot of the shard. A learner leaves the disk reserve free. A voter
-   * leaves only half of the setting, because its shard may need it for a quorum, even to delete data.
+   * leaves half of the setting, because its shard may need it for a quorum, even to delete data.
    */
   bytesFor(shard: ShardId): number {
     const { freeBytes, reserveBytes, grownReserveBytes, isLearner } = this.options
