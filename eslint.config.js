@@ -49,6 +49,8 @@ export default tseslint.config(
       '@typescript-eslint/no-invalid-void-type': 'off',
       // The source states its types, also where they could be inferred.
       '@typescript-eslint/no-unnecessary-type-annotations': 'off',
+      // zod's transforms return `z.NEVER` after an issue, and tests pass bad input as `never`.
+      '@typescript-eslint/no-unsafe-never': 'off',
       'max-len': [
         'error',
         {
@@ -122,10 +124,10 @@ export default tseslint.config(
     },
   },
   {
-    // Tests need no type annotations, so their values may be `any`. They pass bad input as `never`.
+    // Tests need no type annotations, so their values may be `any`.
     files: ['test/**'],
     rules: Object.fromEntries(
-      ['argument', 'assignment', 'call', 'in', 'member-access', 'never', 'return'].map((use) => {
+      ['argument', 'assignment', 'call', 'in', 'member-access', 'return'].map((use) => {
         return [`@typescript-eslint/no-unsafe-${use}`, 'off']
       }),
     ),

@@ -171,7 +171,7 @@ describe('stored data of earlier releases', () => {
   }
 
   for (let format = 1; format <= RELEASE.supported.newest; format++) {
-    // A killed cluster has its state in the log, and one node, which was restarted, in its engine too.
+    // A killed cluster has its state in the log, and one restarted node in its engine too.
     const endings = format === 1 || format >= 14 ? ENDINGS : (['killed'] as const)
     for (const ending of endings) {
       it(`opens format ${format} intact after its nodes were ${ending}`, async () => {

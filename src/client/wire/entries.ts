@@ -101,7 +101,7 @@ export function copyEntry(entry: Entry): Entry {
   return { ...entry, value: copyValue(entry.value), context: entry.context.slice() }
 }
 
-/** The `keyBytes` of the rows that were read without values. A spread copy of a row has the same. */
+/** The `keyBytes` of rows that were read without values. A spread copy of a row shares them. */
 const keysWithoutValues = new WeakSet<Uint8Array>()
 
 /** Decodes a scan row. A row without a value (keys only) gets an empty string. */

@@ -263,7 +263,7 @@ function describeElement(element: Scalar, maxBytes: number): string {
   return typeOfScalar(element).describe(element, maxBytes, true)
 }
 
-/** The rule `position`: each index keeps the element that one side changed, or that both agree on. */
+/** The rule `position`: an index gets the element that one side changed, or that both chose. */
 function mergeByPosition(
   base: readonly Scalar[],
   theirs: readonly Scalar[],

@@ -1,4 +1,4 @@
-/** Answers and redos whose facts have changed since the edit: its TTL, its document, its process. */
+/** Answers and redos after the TTL, the document or the process of an edit has ended. */
 import assert from 'node:assert/strict'
 import { OfflineSession } from '../../../src/client/api/client.ts'
 import { cluster, fetched, key, office, run, stored, useCluster, van } from './office-and-van.ts'

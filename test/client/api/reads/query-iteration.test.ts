@@ -160,24 +160,21 @@ describe('a query of a collection that changes', () => {
       const options = { gte, lt, reverse, keysOnly, limit, pageRows: random.integer(1, 4) }
       const partition = isOfPartition && { partition: `${round}` }
       let last: number | undefined
-      const found = await visited(
-        { ...options, ...partition } as QueryAllOptions,
-        async (row, count) => {
-          if (!keysOnly) {
-            const { price } = row.value as { price: number }
-            assert(matches(price) && versions.has(`${row.key},${price}`), `${row.key} at ${price}`)
-            if (last !== undefined && (reverse ? price > last : price < last)) late++
-            last = price
-          }
-          for (const key of [row.key, keyAt(random.integer(0, 15)), keyAt(random.integer(0, 15))]) {
-            const price = random.float() < 0.1 ? undefined : gte + random.integer(0, 110)
-            await (price === undefined ? data.delete([key]) : put(key, price))
-            versions.add(`${key},${price}`)
-            if (!matches(price)) throughout.delete(key)
-          }
-          if (round % 6 === 5 && count === 2) await data.cluster.time.pass(20 * RETENTION_MS)
-        },
-      )
+      const found = await visited({ ...options, ...partition }, async (row, count) => {
+        if (!keysOnly) {
+          const { price } = row.value as { price: number }
+          assert(matches(price) && versions.has(`${row.key},${price}`), `${row.key} at ${price}`)
+          if (last !== undefined && (reverse ? price > last : price < last)) late++
+          last = price
+        }
+        for (const key of [row.key, keyAt(random.integer(0, 15)), keyAt(random.integer(0, 15))]) {
+          const price = random.float() < 0.1 ? undefined : gte + random.integer(0, 110)
+          await (price === undefined ? data.delete([key]) : put(key, price))
+          versions.add(`${key},${price}`)
+          if (!matches(price)) throughout.delete(key)
+        }
+        if (round % 6 === 5 && count === 2) await data.cluster.time.pass(20 * RETENTION_MS)
+      })
       const what = `round ${round}: ${found.join()}`
       assert(new Set(found).size === found.length && found.length <= limit, what)
       if (found.length < limit)
