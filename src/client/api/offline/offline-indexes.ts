@@ -64,7 +64,6 @@ function storedPath(
   given: RedoRules,
 ): Path | undefined {
   const { op } = step
-  if (given.paths === undefined) throw new Refusal('INCOMPATIBLE')
   const found = [...path]
   const location: LocationStep[] = []
   let [mine, theirs] = documents.map((text): JsonNode | undefined => new JsonNode(text))

@@ -85,13 +85,13 @@ export async function findOrders(
 export async function findOrder(
   call: Call,
   state: KeyState,
-  paths: readonly PathRule[] | undefined,
+  paths: readonly PathRule[],
   head: Base,
   now: number,
 ): Promise<FoundOrder> {
   const { timestamp } = head
-  const isRuled = timestamp !== state.base.timestamp && paths?.some(({ kind }) => kind === 'lww')
-  const contested = isRuled ? contestedFields(state, paths!, head) : []
+  const isRuled = timestamp !== state.base.timestamp && paths.some(({ kind }) => kind === 'lww')
+  const contested = isRuled ? contestedFields(state, paths, head) : []
   const mine = myChanges(state, contested, now)
   if (mine.size === 0) return { timestamp, fields: [] }
   const theirs = await theirChanges(new HistoryReader(call, state), state, head, mine)

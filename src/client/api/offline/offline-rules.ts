@@ -1,10 +1,9 @@
 /** Looks up the merge rules and the policy that the cluster will apply to offline edits. */
-import { hasCode } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
 import { NEWEST_RULES } from '../../../migrations/shard-entries.ts'
 import { givenOrder, type OrderedField } from '../../../versions/json/field-order.ts'
 import { NEWER_RULES, parseRules, type PathRule } from '../../../versions/json/rules.ts'
-import { unmergeable, type MergeResult } from '../../../versions/merge-result.ts'
+import type { MergeResult } from '../../../versions/merge-result.ts'
 import { mergeValues, type MergeBase } from '../../../versions/merge.ts'
 import type { MergeRules as MergeSettings } from '../../../versions/types/type.ts'
 import type { Value } from '../../../versions/value.ts'
@@ -35,14 +34,9 @@ export function readStoredRules(call: Call, keys: readonly KeyName[]): Promise<M
   })
 }
 
-/** In the order of their precedence; undefined if one is from a later release. */
-export function pathsOf(...all: MergeRules[]): PathRule[] | undefined {
-  try {
-    return all.flatMap((rules) => parseRules(Object.entries(rules)))
-  } catch (error) {
-    if (hasCode(error, 'INVALID_ARGUMENT')) return undefined
-    throw error
-  }
+/** In the order of their precedence. */
+export function pathsOf(...all: MergeRules[]): PathRule[] {
+  return all.flatMap((rules) => parseRules(Object.entries(rules)))
 }
 
 /** How the commit of a key would merge it. */
@@ -50,7 +44,7 @@ export interface RedoRules {
   /** Whether strings merge line by line. */
   readonly text: boolean
   /** See `pathsOf`. */
-  readonly paths: readonly PathRule[] | undefined
+  readonly paths: readonly PathRule[]
   /** The fields with the rule `lww` whose order is known. */
   readonly fields: readonly OrderedField[]
   /** False if the policy is `lww`, and the stored version may be the later edit. */
@@ -98,7 +92,6 @@ export function mergeLocally(
   { text, paths, fields }: Omit<RedoRules, 'mayWin'>,
   settings: Partial<MergeSettings>,
 ): MergeResult {
-  if (paths === undefined && mine?.type === 'json') return unmergeable('INCOMPATIBLE')
   return mergeValues(base, theirs, mine, {
     text,
     paths,
