@@ -247,6 +247,7 @@ describe('redo', () => {
   const replace = (path, value) => ({ op: 'replace', path, value })
   const count = { op: 'increment', path: '/n', value: 1 }
   const lww = { merge: { '/s': 'lww' } }
+  const byPosition = { merge: { '/h': 'position' } }
 
   for (const [name, base, theirs, edit] of [
     ['a put of a deleted value', 'a', undefined, (s) => s.put(key, 'b')],
@@ -267,6 +268,42 @@ describe('redo', () => {
       [7, 8, 8, 8, 6],
       (s) => s.put(key, [8, 0, 8, 8, 8]),
     ],
+    [
+      'a patch of hours that may have been corrected',
+      { h: [8, 8] },
+      { h: [7, 8, 8] },
+      (s) => s.patch(key, [replace('/h/1', 0)]),
+    ],
+    [
+      'an increment of hours that may have been corrected',
+      { h: [8, 8, 6] },
+      { h: [7, 8, 8, 6] },
+      (s) => s.patch(key, [{ ...count, path: '/h/1' }]),
+    ],
+    [
+      'an insertion between hours that may have been corrected',
+      { h: [8, 8] },
+      { h: [7, 8, 8] },
+      (s) => s.patch(key, [{ op: 'add', path: '/h/1', value: 0 }]),
+    ],
+    ...[
+      { op: 'remove', path: '/h/0' },
+      { op: 'add', path: '/h/0', value: 4 },
+      { op: 'move', from: '/h/0', path: '/first' },
+    ].map((step) => [
+      `a step that shifts fixed positions: ${step.op} ${step.path}`,
+      { h: [1, 2, 3] },
+      { h: [1, 0, 3] },
+      (s) => s.patch(key, [step], byPosition),
+    ]),
+    ...[replace('/a/b', 2), { ...count, path: '/a/b' }, { op: 'add', path: '/a/c', value: 1 }].map(
+      (step) => [
+        `a step to ${step.op} inside an object that was removed`,
+        { a: { b: 1, s: 'x' } },
+        {},
+        (s) => s.patch(key, [step]),
+      ],
+    ),
     ['lines that clash', 'a\nb', 't\nb\nu', (s) => s.put(key, 'm\nb', { onConflict: 'text' })],
     [
       'lines that clash in a field',
@@ -321,6 +358,27 @@ describe('redo', () => {
       await run(office.put(key, { a: 'theirs' }))
       await redoAfterConflict(session, { onConflict: 'abort' })
       assert.deepEqual(await stored(), { a: 'theirs' })
+    })
+  }
+
+  for (const [name, edit] of Object.entries({
+    put: (s) => s.put(key, { h: [8, 0, 8, 8, 5] }, byPosition),
+    'merge patch': (s) => s.mergePatch(key, { h: [8, 0, 8, 8, 5] }, byPosition),
+    patch: (s) => s.patch(key, [replace('/h/1', 0), replace('/h/4', 5)], byPosition),
+    'removal and insertion': (s) => {
+      const again = [
+        { op: 'remove', path: '/h/1' },
+        { op: 'add', path: '/h/1', value: 0 },
+      ]
+      s.patch(key, [...again, replace('/h/4', 5)], byPosition)
+    },
+  })) {
+    it(`keeps each day in place under the rule position, in a ${name}`, async () => {
+      const session = await fetched({ h: [8, 8, 8, 8, 8] })
+      edit(session)
+      await run(office.put(key, { h: [7, 8, 0, 8, 6] }))
+      await asked(session, { action: 'redo' })
+      assert.deepEqual(await stored(), { h: [7, 0, 0, 8, 5] })
     })
   }
 

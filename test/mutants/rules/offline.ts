@@ -229,6 +229,22 @@ export const OFFLINE: MutantGroup = {
       caughtBy: RESOLVE,
     },
     {
+      name: 'redo-shifts-series',
+      rule: 'a patch does not follow a number that repeats to another index',
+      where: 'src/client/api/offline/offline-indexes.ts',
+      find: 'found !== index && isSeries(mine)',
+      put: 'false',
+      caughtBy: RESOLVE,
+    },
+    {
+      name: 'redo-shifts-fixed-positions',
+      rule: 'a patch that is redone moves no change of a fixed position',
+      where: 'src/client/api/offline/offline-indexes.ts',
+      find: '(shifts || arrays.mine.length',
+      put: '(arrays.mine.length',
+      caughtBy: RESOLVE,
+    },
+    {
       name: 'redo-keeps-indexes',
       rule: 'a patch that is redone follows its array elements',
       where: 'src/client/api/offline/offline-indexes.ts',

@@ -45,7 +45,7 @@ export function withStoredIndexes(
     if (seen.digest !== undefined && [...step.path, ...step.from].some(isIndex))
       throw new Refusal('BASE_GONE')
     if (documents[0] === documents[1] && seen.digest === undefined) return step
-    const from = storedPath(step.from, documents, { ...step, op: 'test' }, rules)!
+    const from = storedPath(step.from, documents, step, rules, true)!
     // The target of a move is a position in the document without its source.
     const isMove = step.op === 'move' && from.length > 0
     const rest = isMove ? patched(documents, removal(step.from), removal(from)) : documents
@@ -56,19 +56,28 @@ export function withStoredIndexes(
   })
 }
 
-/** Undefined if the step has nothing to change, or a later edit has superseded it. */
+/**
+ * Undefined if the step has nothing to change, or a later edit has superseded it.
+ * @param isSource whether `path` is the `from` of the step, whose value is only read or moved
+ */
 function storedPath(
   path: Path,
   documents: Documents,
   step: PatchStep,
   given: RedoRules,
+  isSource = false,
 ): Path | undefined {
-  const { op } = step
+  const op = isSource ? 'test' : step.op
   const found = [...path]
   const location: LocationStep[] = []
   let [mine, theirs] = documents.map((text): JsonNode | undefined => new JsonNode(text))
   let rules = inMatchingOrder(given.paths)
   for (const [depth, name] of path.entries()) {
+    // The other writer has removed what the step changes.
+    if (mine !== undefined && theirs === undefined && op !== 'test') {
+      if (op === 'remove') return undefined
+      throw overlap()
+    }
     if (mine === undefined || theirs === undefined || mine.text === theirs.text) return found
     const rule = rules.find((each) => each.path.length === depth)
     const isWhole = op !== 'test' && rule !== undefined && WHOLE_RULES.includes(rule.kind)
@@ -81,8 +90,9 @@ function storedPath(
       if (isLast && op === 'add' && arrays.wouldRepeat(step.value, rule?.kind === 'set'))
         throw overlap()
       if (!isIndex(name)) return found
-      const isFixed = String(rule?.kind) === 'position'
-      if (isFixed && arrays.mine.length !== arrays.theirs.length) throw overlap()
+      const isFixed = rule?.kind === 'position'
+      const shifts = isGap || (isLast && (step.op === 'remove' || step.op === 'move'))
+      if (isFixed && (shifts || arrays.mine.length !== arrays.theirs.length)) throw overlap()
       const index = isFixed
         ? Number(name)
         : isGap
@@ -167,6 +177,8 @@ class Arrays {
     if (own.length !== other.length) return undefined
     const found = other[own.indexOf(index)]
     if (own.length === 1 && (found === index || element.isString)) return found
+    // [8, 8] becomes [7, 8, 8] by an insertion, but also if Monday is corrected and a day is added.
+    if (found !== index && isSeries(mine)) return undefined
     // If elements were edited, an equal one may be another: [1, 2] becomes [2, 3] by increments.
     return isSubsequence(mine, theirs) || isSubsequence(theirs, mine) ? found : undefined
   }
@@ -176,6 +188,12 @@ class Arrays {
       nodes.flatMap((node, at) => (matches(node) ? at : []))
     return [within(this.mine), within(this.theirs)]
   }
+}
+
+/** Whether the elements are numbers that repeat, and so are no ids. Null may stand for a gap. */
+function isSeries(nodes: readonly JsonNode[]): boolean {
+  const areNumbers = nodes.every((node) => node.isNumber || node.text === 'null')
+  return areNumbers && new Set(nodes.map(({ text }) => text)).size < nodes.length
 }
 
 function isSubsequence(part: readonly JsonNode[], whole: readonly JsonNode[]): boolean {
