@@ -1,5 +1,6 @@
 /** The option `resolve` of an offline commit, what `redo` leaves to it, and the device's clock. */
 import assert from 'node:assert/strict'
+import { systemClock } from '../../../src/base/clock.ts'
 import { OfflineSession } from '../../../src/client/api/client.ts'
 import { describeConflict, isRedoFailed, UNKNOWN_BASE } from '../../../src/client/index.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
@@ -451,6 +452,39 @@ describe('the expiry and the age of an offline edit', () => {
       })
     }
   }
+
+  describe('by the system clock', () => {
+    const real = { ...systemClock }
+    let offset = 0
+    beforeEach(() => {
+      const wallMicros = () => cluster.node(1).time.wallMicros() + offset
+      Object.assign(systemClock, { wallMicros })
+    })
+    afterEach(() => Object.assign(systemClock, real))
+
+    it('keeps a TTL if the clock was behind, and is corrected before the commit', async () => {
+      for (const isImported of [false, true]) {
+        const saved = (await fetched()).export()
+        await cluster.time.pass(MINUTE_MS)
+        offset = -2 * HOUR_MS * 1000
+        const session = isImported ? OfflineSession.import(saved) : van.offlineSession()
+        session.put(key, 'code', { ttlMs: 50_000 })
+        offset = 0
+        await run(session.commit(van))
+        assert.equal(await stored(), 'code')
+      }
+    })
+
+    it('lets a TTL pass while a virtual machine is paused', async () => {
+      await fetched()
+      const session = van.offlineSession()
+      await run(session.fetch(van, [key]))
+      session.put(key, 'code', { ttlMs: 30_000 })
+      await cluster.time.pass(60_000)
+      await run(session.commit(van))
+      assert.equal(await stored(), undefined)
+    })
+  })
 
   for (const redoes of [false, true]) {
     it(`keeps a TTL that was shortened unseen in every put${redoes ? ' after a redo' : ''}, until a fetch`, async () => {

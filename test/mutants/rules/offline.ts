@@ -213,6 +213,14 @@ export const OFFLINE: MutantGroup = {
       caughtBy: RESOLVE,
     },
     {
+      name: 'corrected-clock-expires-put',
+      rule: 'a step of the clock after a put does not shorten its TTL',
+      where: 'src/client/api/offline/offline-clock.ts',
+      find: 'wasSet ? cap - byElapsed : 0',
+      put: '0',
+      caughtBy: RESOLVE,
+    },
+    {
       name: 'old-edit-taken-as-young',
       rule: 'the age of an edit counts from when it was made',
       where: 'src/client/api/offline/offline-clock.ts',

@@ -3,12 +3,16 @@
  * clock. A device whose clock is wrong by years still has good times, as long as the clock runs
  * evenly. They order edits under `lww` and tell when values expire, but do not identify edits.
  */
+import { uptime } from 'node:os'
 import { systemClock } from '../../../base/clock.ts'
 import { invalid } from '../../../base/errors.ts'
-import { replay, type KeyState, type LoggedEdit } from './offline-log.ts'
+import { ElapsedClock } from '../../dispatch/elapsed-clock.ts'
+import { replay, type KeyState, type LoggedEdit, type Moment } from './offline-log.ts'
 
 /** Network delay explains an offset of up to this much, in microseconds. */
 const JITTER_MICROS = 1e6
+/** Two clocks that part by more than this have not just drifted, in microseconds. */
+const STEP_MICROS = 5e6
 /** Added to the age of an edit for the drift of the device's clocks, in microseconds: a day. */
 const AGE_MARGIN_MICROS = 24 * 3600 * 1e6
 
@@ -21,59 +25,56 @@ export interface OfflineClockState {
   readonly last: number
 }
 
-/** A moment in this process, by both clocks of the device, in microseconds. */
-export interface Moment {
-  readonly wall: number
-  readonly monotonic: number
-}
-
 export class OfflineClock {
   state: OfflineClockState
   private readonly wallMicros: () => number
+  /** A program's own clock may run at any pace, so its steps prove nothing. */
+  private readonly isSystemClock: boolean
+  private readonly elapsed = new ElapsedClock(systemClock, () => uptime() * 1000)
+  /** The last reading of this process, minus the elapsed time at that moment. */
+  private elapsedOffset: number | undefined
 
   constructor(
-    wallMicros: () => number,
+    given: (() => number) | undefined,
     state: OfflineClockState = { reading: 0, wall: 0, last: 0 },
   ) {
+    const wallMicros = given ?? (() => systemClock.wallMicros())
+    this.isSystemClock = given === undefined
     this.wallMicros = () => inRange(Math.max(0, Math.floor(wallMicros())))
     this.state = state
   }
 
   /** Records a reading of cluster time. Dates that a fast clock has issued no longer count. */
   synchronize(reading: number): void {
-    this.state = { reading, wall: this.wallMicros(), last: Math.min(this.state.last, reading) }
+    const { wall, elapsed } = this.moment()
+    this.state = { reading, wall, last: Math.min(this.state.last, reading) }
+    this.elapsedOffset = reading - elapsed
   }
 
   moment(): Moment {
-    return { wall: this.wallMicros(), monotonic: Math.floor(systemClock.monotonicMs() * 1000) }
+    return { wall: this.wallMicros(), elapsed: Math.floor(this.elapsed.monotonicMs() * 1000) }
   }
 
-  /**
-   * Corrects the edits since the last reading of cluster time by the next.
-   * It must precede `synchronize`.
-   * @param own the writer of this process, and when it made the first of these edits
-   */
-  corrected(
-    state: KeyState,
-    reading: number,
-    own: { readonly writer: string; readonly first: Moment | undefined },
-  ): KeyState {
+  /** Corrects the edits since the last reading of cluster time by the next, before `synchronize`. */
+  corrected(state: KeyState, reading: number): KeyState {
     // A clock that is ahead now may have been right at the edit, so no offset is subtracted.
     const offset = reading - this.now()
     const behind = offset > JITTER_MICROS ? offset : 0
-    const { wall, monotonic } = this.moment()
-    // The wall clock can be set back, and the monotonic one stops while the device sleeps.
-    const age = own.first
-      ? Math.max(wall - own.first.wall, monotonic - own.first.monotonic)
-      : Infinity
-    const madeAfter = reading - age - AGE_MARGIN_MICROS
-    const log = state.log.map((given): LoggedEdit => {
-      const isNew = given.writer === own.writer && given.since === this.state.reading
-      const edit =
-        isNew && given.since > 0 && madeAfter > given.since ? { ...given, since: madeAfter } : given
+    const { wall, elapsed } = this.moment()
+    // The elapsed time misses the pause of a virtual machine, but two readings show it.
+    const missed = reading - elapsed - (this.elapsedOffset ?? Infinity)
+    const detectsSteps = this.isSystemClock && missed <= STEP_MICROS
+    const log = state.log.map(({ made, ...given }): LoggedEdit => {
+      const [byWall, byElapsed] = made ? [wall - made.wall, elapsed - made.elapsed] : [0, 0]
+      const age = made ? Math.max(byWall, byElapsed) : Infinity
+      const since = given.since && Math.max(given.since, reading - age - AGE_MARGIN_MICROS)
+      const edit = { ...given, since }
       if (edit.op !== 'put' || edit.ttl === undefined) return edit
-      const expiry = Math.min(edit.expiry! + behind, reading + edit.ttl, Number.MAX_SAFE_INTEGER)
-      return { ...edit, expiry, ttl: undefined }
+      const cap = Math.min(reading + edit.ttl, Number.MAX_SAFE_INTEGER)
+      // A clock that was set forward after the edit hides that it was behind.
+      const wasSet = detectsSteps && byWall - byElapsed > STEP_MICROS
+      const expiry = Math.max(edit.expiry! + behind, wasSet ? cap - byElapsed : 0)
+      return { ...edit, expiry: Math.min(expiry, cap), ttl: undefined }
     })
     const hasTtl = state.log.some((edit) => edit.op === 'put' && edit.ttl !== undefined)
     return { ...state, log, local: hasTtl ? replay(state.key, state.base, log) : state.local }

@@ -76,6 +76,12 @@ export interface Put {
 
 export type Operation = Put | { readonly op: 'delete' } | Edit
 
+/** A moment in this process, in microseconds: by the wall clock, and by one that cannot be set. */
+export interface Moment {
+  readonly wall: number
+  readonly elapsed: number
+}
+
 export type LoggedEdit = Operation & {
   /** In hexadecimal. */
   readonly writer: string
@@ -84,6 +90,8 @@ export type LoggedEdit = Operation & {
   readonly date: number
   /** A cluster time at which it was certainly not stored; 0 = none is known. */
   readonly since: number
+  /** Set from when this process made it until the next reading of cluster time. Not exported. */
+  readonly made?: Moment | undefined
   /** The value before it seemed to have expired. */
   readonly followsExpiry?: true | undefined
   /** The digest of its result, if the log has dropped the value of this put or an earlier one. */
@@ -321,7 +329,8 @@ function withDigests({ key, base, log }: KeyState): readonly LoggedEdit[] {
 
 /** A put of the whole `value`, with the identity and the dates of `edit`. */
 export function withValue(edit: LoggedEdit, value: Value | undefined): LoggedEdit & Put {
-  const { writer, sequence, date, since, followsExpiry, older } = edit
+  const { writer, sequence, date, since, made, followsExpiry, older } = edit
   const { expiry, ttl } = edit.op === 'put' ? edit : ({} as Partial<Put>)
-  return { op: 'put', value, expiry, ttl, writer, sequence, date, since, followsExpiry, older }
+  const id = { writer, sequence, date, since, made }
+  return { op: 'put', value, expiry, ttl, ...id, followsExpiry, older }
 }

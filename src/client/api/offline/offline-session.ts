@@ -11,7 +11,6 @@
  */
 import { randomBytes } from 'node:crypto'
 import { types } from 'node:util'
-import { systemClock } from '../../../base/clock.ts'
 import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
 import { keyText } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
@@ -45,7 +44,7 @@ import {
 } from '../../wire/values.ts'
 import { itemsOf, type NonStringIterable } from '../../wire/iterables.ts'
 import type { DurationInput } from '../../wire/times.ts'
-import { OfflineClock, type Moment } from './offline-clock.ts'
+import { OfflineClock } from './offline-clock.ts'
 import { OfflineCommit, type StoredEdits } from './offline-commit.ts'
 import { conflictError, conflictOf, examine, tryRedo } from './offline-conflicts.ts'
 import { beginSnapshot, readVersions, type Call } from './offline-fetch.ts'
@@ -220,11 +219,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   private readonly writer: string
   /** That of the writer's last edit. */
   private sequence = 0
-  /**
-   * The keys with edits since the last reading of cluster time, by `idOf`, and when this process
-   * made the first.
-   */
-  private readonly unchecked = new Map<string, Moment | undefined>()
+  /** The `idOf` each key with edits since the last reading of cluster time. */
+  private readonly unchecked = new Set<string>()
   private readonly turns = new OfflineTurns()
   private clusterId: string | undefined
 
@@ -235,7 +231,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    */
   constructor(options: OfflineOptions, state?: OfflineState) {
     SESSION_KEYS.require(options)
-    const { actor, wallMicros = systemWallMicros, random } = options
+    const { actor, wallMicros, random } = options
     const problem = actorProblem(actor)
     if (problem !== undefined) throw invalid(problem)
     this.actor = actor
@@ -243,7 +239,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     this.hasKeyspace = options.keyspace !== undefined
     this.clock = new OfflineClock(wallMicros, state?.clock)
     this.keys = new Map(state?.keys.map((each) => [idOf(each), each]))
-    for (const state of this.edited(this.keys.keys())) this.unchecked.set(idOf(state), undefined)
+    for (const state of this.edited(this.keys.keys())) this.unchecked.add(idOf(state))
     const seeded = random && Array.from({ length: WRITER_BYTES }, () => random.integer(0, 255))
     this.writer = (seeded ? Buffer.from(seeded) : randomBytes(WRITER_BYTES)).toString('hex')
     this.clusterId = state?.clusterId
@@ -687,10 +683,11 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
       sequence: ++this.sequence,
       date: this.clock.nextDate(Math.max(greatestCounter(clockOf(base)), base.ownAt)),
       since: this.clock.state.reading,
+      made: this.clock.moment(),
       followsExpiry: hasPassed(local.expiry, this.clock.now()) || undefined,
     }
     this.keys.set(idOf(name), { ...appended(state, edit), options })
-    this.unchecked.set(idOf(name), this.unchecked.get(idOf(name)) ?? this.clock.moment())
+    this.unchecked.add(idOf(name))
   }
 
   /** The keys among `ids` that have edits. */
@@ -717,10 +714,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   /** Returns the cluster's time, by which it corrects the clock and the edits that it has dated. */
   private synchronize({ core }: Call): number {
     const now = core.dispatcher.clusterClock.now()
-    for (const state of this.edited(this.unchecked.keys())) {
-      const own = { writer: this.writer, first: this.unchecked.get(idOf(state)) }
-      this.keys.set(idOf(state), this.clock.corrected(state, now, own))
-    }
+    for (const state of this.edited(this.unchecked))
+      this.keys.set(idOf(state), this.clock.corrected(state, now))
     this.unchecked.clear()
     this.clock.synchronize(now)
     return now
@@ -845,8 +840,4 @@ function advised(error: unknown): unknown {
   if (error.code === 'TXN_TOO_LARGE')
     error.message += '. An offline session commits some keys at a time with commit(kv, { keys })'
   return error
-}
-
-function systemWallMicros(): number {
-  return systemClock.wallMicros()
 }
