@@ -26,5 +26,5 @@ export const writeRulesOf = byEvaluation(WRITE_RULES, {
   sparesUnseenWrites: { expiresUnseenWrite: never },
   checksAssumedExpiries: { assumesExpiry: never },
   keepsUnseenExpiry: { missesNewExpiry: never },
-  keepsHiddenExpiry: { missesHiddenExpiry: never },
+  keepsHiddenExpiry: { missesHiddenExpiry: never, mayWinOverExpiry: never },
 })

@@ -83,7 +83,7 @@ const INTRODUCED_IN = {
   detectsMovedEdits: 12,
   /** Corrections of a list's elements are not taken for removals and insertions. */
   detectsCorrections: 12,
-  /** A put keeps the expiry if its context says that its writer was not shown it. */
+  /** A put keeps an expiry that its writer was not shown: by its context, and under `lww`. */
   keepsHiddenExpiry: 12,
   /** The sides of a conflict have their expiries. */
   explainsExpiries: 12,

@@ -62,6 +62,12 @@ export function missesHiddenExpiry({ context, expiry, deletedAt }: IncomingWrite
   )
 }
 
+/** Whether a put that wins under `lww` would remove an expiry, which it may not have been shown. */
+export function mayWinOverExpiry({ policy, current, incoming }: WriteInput): boolean {
+  if (policy !== 'lww' || current?.value === undefined || current.expiry === 0) return false
+  return incoming.value !== undefined && incoming.expiry === 0
+}
+
 /** Whether a put has become a delete, and would remove a value that its writer has missed. */
 export function expiresUnseenWrite({ incoming }: WriteInput, head: Version): boolean {
   const isExpiredPut = incoming.value === undefined && incoming.expiry !== 0

@@ -178,8 +178,9 @@ function editOf(given: WriteInput, offline: OfflineWrite): Edit {
     head?.value !== undefined &&
     head.expiry !== readExpiry
   const keepExpiry = (incoming.keepExpiry === true || missesExpiry) && offline.start === 'same'
-  // Under `lww` a put replaces the stored value as a whole, with its expiry.
-  const isWhole = given.policy === 'lww' && !offline.relative && !isHeadTheBase
+  // Under `lww` a put replaces a deletion, and in an older entry also a value with its expiry.
+  const mayInherit = given.evaluation.keepsHiddenExpiry && head?.value !== undefined
+  const isWhole = given.policy === 'lww' && !offline.relative && !isHeadTheBase && !mayInherit
   const inherits = keepExpiry && !isWhole && head?.value !== undefined
   const expiry = inherits ? head.expiry : incoming.expiry
   const hasExpired = value !== undefined && hasPassed(expiry, writeTimestamp)

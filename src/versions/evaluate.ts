@@ -152,8 +152,9 @@ function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison
   const rules = writeRulesOf(input.evaluation)
   const head = input.current!
   // With `lww` the higher dot wins regardless of the base. All other policies need the base, at
-  // least for the explanation.
-  const needsBase = needsAncestor || (policy !== 'lww' && !incoming.ifAbsent)
+  // least for the explanation. The base also shows whether the writer has read the head's expiry.
+  const usesBase = policy !== 'lww' || rules.mayWinOverExpiry(input)
+  const needsBase = needsAncestor || (usesBase && !incoming.ifAbsent)
   const base = needsBase ? baseOf(input, seen, head) : 'gone'
   if (base === 'unfetched') return { kind: 'need-base', timestamp: seen.context.timestamp }
   if (base === 'gone') {
@@ -218,19 +219,21 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
   if (takesEffect && rules.expiresUnseenWrite(input, head)) {
     return conflict(input, missed, 'INCOMPATIBLE', undefined)
   }
+  const keeps =
+    (resolution.kind === 'merged' || rules.mayWinOverExpiry(input)) &&
+    (rules.missesNewExpiry(input, missed.base) || rules.missesHiddenExpiry(incoming))
+  const write = keeps ? keepingExpiry(input) : input
   switch (resolution.kind) {
     case 'rejected':
       return conflict(input, missed, resolution.reason, resolution.detail)
     case 'won':
       return (
         editOfExpired(input) ??
-        resolved(input, missed, 'WON', newVersion(input, ownDot), ownDot === undefined)
+        resolved(input, missed, 'WON', newVersion(write, ownDot), ownDot === undefined)
       )
     case 'lost':
       return resolved(input, missed, 'LOST', keptVersion(input, head), false)
     case 'merged': {
-      const keeps = rules.missesNewExpiry(input, missed.base) || rules.missesHiddenExpiry(incoming)
-      const write = keeps ? keepingExpiry(input) : input
       const version = mergedVersion(write, missed, recreates ? incoming.value : resolution.value)
       return resolved(input, missed, 'MERGED', version, true)
     }

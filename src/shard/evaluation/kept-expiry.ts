@@ -4,7 +4,7 @@ import type { WriteOutcome } from '../../versions/version.ts'
 import type { WriteOperation } from '../messages/command.ts'
 
 /**
- * Whether a write is an applied or merged put that asked for no expiry, and whose result has
+ * Whether a write is a put that took effect and asked for no expiry, but whose result has
  * one. A gateway cannot derive that, because it depends on what the writer had read.
  */
 export function hasKeptExpiry(
@@ -15,9 +15,7 @@ export function hasKeptExpiry(
   if (operation.op !== 'put' || storedExpiry === 0) return false
   const { expiry, ttlMicros, keepExpiry, context } = operation
   if (expiry !== 0 || ttlMicros !== undefined || keepExpiry === true) return false
-  return (
-    outcome === 'MERGED' || (outcome === 'APPLIED' && peekContext(context)?.hidesExpiry === true)
-  )
+  return outcome === 'APPLIED' ? peekContext(context)?.hidesExpiry === true : outcome !== 'LOST'
 }
 
 /** Whether the version of a write has an expiry that its writer has not set. */

@@ -206,8 +206,12 @@ export function readOptionalValue(reader: ByteReader): Value | undefined {
   return reader.bool() ? readValue(reader) : undefined
 }
 
-/** In a result, the outcomes are followed by a merge and an applied put with `keptExpiry`. */
-const RESULT_KINDS = [...OUTCOMES, 'kept-expiry', 'applied-kept-expiry'] as const
+/** In a result, the outcomes are followed by these, with `keptExpiry`. */
+const KEEPING_OUTCOMES = ['MERGED', 'APPLIED', 'WON'] as const
+const RESULT_KINDS = [
+  ...OUTCOMES.map((outcome) => ({ outcome })),
+  ...KEEPING_OUTCOMES.map((outcome) => ({ outcome, keptExpiry: true as const })),
+]
 
 export function writeWriteResult(writer: ByteWriter, result: WriteResult): void {
   writeResultHead(writer, result)
@@ -220,19 +224,14 @@ export function readWriteResult(reader: ByteReader): WriteResult {
 
 /** Writes all of a result but its value. */
 export function writeResultHead(writer: ByteWriter, result: WriteResult): void {
-  const kept = result.outcome === 'MERGED' ? 'kept-expiry' : 'applied-kept-expiry'
-  const kind = result.keptExpiry ? kept : result.outcome
-  writer.u8(RESULT_KINDS.indexOf(kind)).varint(result.timestamp)
+  const kind = result.keptExpiry
+    ? OUTCOMES.length + KEEPING_OUTCOMES.findIndex((outcome) => outcome === result.outcome)
+    : OUTCOMES.indexOf(result.outcome)
+  writer.u8(kind).varint(result.timestamp)
 }
 
 export function readResultHead(reader: ByteReader): Omit<WriteResult, 'value'> {
-  const outcome = readMember(reader, RESULT_KINDS, 'outcome')
-  const at = readTimestamp(reader)
-  if (outcome === 'applied-kept-expiry')
-    return { outcome: 'APPLIED', timestamp: at, keptExpiry: true }
-  return outcome === 'kept-expiry'
-    ? { outcome: 'MERGED', timestamp: at, keptExpiry: true }
-    : { outcome, timestamp: at }
+  return { ...readMember(reader, RESULT_KINDS, 'outcome'), timestamp: readTimestamp(reader) }
 }
 
 /** 0 = none, otherwise 1 + the index in `POLICIES`. */

@@ -159,6 +159,24 @@ describe('a merged put', () => {
           assert.equal(await run(put(key, { a: 9 }, { context: await contextOf() })), 0)
       })
 
+      it(`that wins under lww removes only an expiry that it has read, ${path}`, async () => {
+        const key = keys[0]!
+        const expiry = 1_800_000_000_000_000
+        const wins = (context) => run(put(key, 'mine', { context, onConflict: 'lww' }))
+        for (const [read, expected] of [
+          [{}, expiry],
+          [{ expiry: expiry + 1 }, expiry],
+          [{ expiry }, 0],
+        ] as const) {
+          assert.equal(await wins(await stale(key, 'base', 'theirs', [read, { expiry }])), expected)
+          assert.equal((await entryOf(key)).expiry, expected)
+        }
+        const first = await stale(key, 'base', 'theirs', [{}, { expiry }])
+        const { context } = await run(kv.put(key, 'saved', { context: first, onConflict: 'lww' }))
+        await run(kv.put(key, 'again', { expiry }))
+        assert.equal(await wins(context), expiry)
+      })
+
       it(`merges arrays by position under the rule of its write, ${path}`, async () => {
         const key = keys[0]!
         const merge = { '/hours': 'position' } as const
@@ -261,6 +279,19 @@ describe('a merged put', () => {
     const context = await stale('sheet', { hours: [0] }, { hours: [8] })
     await assert.rejects(run(kv.put('sheet', { hours: [0] }, { context, merge })), refusal)
     await assert.rejects(run(kv.defineCollection('sheets', { prefix: 'sheet:', merge })), refusal)
+  })
+
+  it('replaces an unseen expiry under lww at cluster version 15', async () => {
+    await start(15)
+    const session = kv.offlineSession({ wallMicros: () => cluster.time.nowMs * 1000 })
+    await run(session.fetch(kv, ['offline']))
+    const context = await stale('online', 'base', 'theirs', [{}, { ttlMs }])
+    await run(kv.put('online', 'mine', { context, onConflict: 'lww' }))
+    await run(kv.put('offline', 'theirs', { ttlMs }))
+    await cluster.time.pass(2_000)
+    session.put('offline', 'mine')
+    await run(session.commit(kv, { onConflict: 'lww' }))
+    for (const key of ['online', 'offline']) assert.equal((await entryOf(key)).expiry, 0)
   })
 
   it('follows the older rules in entries of cluster version 14', async () => {

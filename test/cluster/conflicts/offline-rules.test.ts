@@ -53,7 +53,7 @@ const CASES: Record<string, Case> = {
   'an increment of an expired value conflicts under lww': { read: put(1n, SHORT), write: { ...add(2n), ...lww }, gives: ['INCOMPATIBLE', undefined] },
   'an increment conflicts with a TTL that was added and has passed': { read: put(1n), then: [put(1n, SHORT)], write: add(2n), gives: ['INCOMPATIBLE', undefined] },
   'an increment under lww keeps the stored TTL': { read: put(1n), then: [put(5n, LONG)], write: { ...add(2n), ...lww }, gives: ['WON', 2n, 'theirs'] },
-  'a put under lww replaces the stored TTL': { read: put('a'), then: [put('b', LONG)], write: { value: 'c', keepExpiry: true, ...lww }, gives: ['WON', 'c'] },
+  'a put under lww keeps a TTL that it has not read': { read: put('a'), then: [put('b', LONG)], write: { value: 'c', keepExpiry: true, ...lww }, gives: ['WON', 'c', 'theirs'] },
   'a put keeps a TTL that it has not seen': { read: put({ a: 1 }), then: [put({ a: 1, b: 1 }, LONG)], write: { value: { a: 2 }, keepExpiry: true }, gives: ['MERGED', { a: 2, b: 1 }, 'theirs'] },
   'a merged put sets its own TTL': { read: put({ a: 1 }), then: [put({ a: 1, b: 1 }, LONG)], write: { value: { a: 2 }, expiry: 'own' }, gives: ['MERGED', { a: 2, b: 1 }, 'own'] },
   'a merged put removes the TTL that it has seen': { read: put({ a: 1 }, LONG), then: [(home, key) => home.mergePatch(key, { b: 1 })], write: { value: { a: 2 } }, gives: ['MERGED', { a: 2, b: 1 }] },

@@ -104,6 +104,14 @@ export const MERGES: MutantGroup = {
       caughtBy: { tests: [PATHS] },
     },
     {
+      name: 'winner-erases-expiry',
+      rule: 'a put that wins under lww keeps an expiry that it has not seen',
+      where: 'src/versions/evaluate.ts',
+      find: 'newVersion(write, ownDot)',
+      put: 'newVersion(input, ownDot)',
+      caughtBy: { tests: [PATHS] },
+    },
+    {
       name: 'moved-edit-doubles',
       rule: 'an object that both sides removed and one inserted anew is a conflict',
       where: 'src/versions/json/merge-arrays.ts',
