@@ -224,6 +224,40 @@ describe('the option resolve of an offline commit', () => {
       [11n, 1n],
     )
   })
+
+  it('is told so for a key that was never fetched, but not for edits that no copy has', async () => {
+    const { node } = cluster.node(1)
+    const create = (name) => run(createKeyspace(node, new wire.CreateKeyspaceRequest({ name })))
+    const [poll, merge] = [{ keyspace: 'poll' }, { '/votes': 'counter' } as const]
+    await create('poll')
+    await run(office.put('total', 10n, poll))
+    const [session, live] = [0, 1].map(() => van.offlineSession({ wallMicros }))
+    for (const each of [session, live]) await run(each.fetch(van, ['total'], poll))
+    session.put('tea', { votes: 1 }, { ...poll, merge })
+    const older = restarted(session)
+    await run(session.commit(van))
+    await cluster.time.pass(2_000)
+    await create('poll-copy')
+    for (const [each, value] of Object.entries({ total: 10n, tea: { votes: 1 } }))
+      await run(office.put(each, value, { keyspace: 'poll-copy' }))
+    for (const [name, newName] of [
+      ['poll', 'poll-before'],
+      ['poll-copy', 'poll'],
+    ])
+      await run(renameKeyspace(node, new wire.RenameKeyspaceRequest({ name, newName })))
+    older.put('jam', { votes: 1 }, poll)
+    const [{ key, reason }] = await asked(restarted(older), { action: 'theirs' })
+    assert.deepEqual([key, reason], ['tea', 'RECEIPT_EXPIRED'])
+    live.increment('total', 1, poll)
+    await asked(live, { action: 'redo' })
+    const rows = await run(
+      Promise.all(['tea', 'jam', 'total'].map((each) => office.get(each, poll))),
+    )
+    assert.deepEqual(
+      rows.map((row) => row!.value),
+      [{ votes: 1 }, { votes: 1 }, 11n],
+    )
+  })
 })
 
 describe('the option resolve at cluster version 15', () => {

@@ -205,6 +205,14 @@ export const OFFLINE: MutantGroup = {
       caughtBy: RESOLVE,
     },
     {
+      name: 'copy-repeats-unfetched-put',
+      rule: 'a value in a newer keyspace may be the copy of a put',
+      where: 'src/client/api/offline/offline-fetch.ts',
+      find: 'if (early.length === 0) return found',
+      put: 'if (early.length >= 0) return found',
+      caughtBy: RESOLVE,
+    },
+    {
       name: 'slow-clock-expires-put',
       rule: 'a TTL is extended if the clock is behind',
       where: 'src/client/api/offline/offline-clock.ts',

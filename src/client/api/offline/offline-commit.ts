@@ -31,6 +31,7 @@ import {
   idOf,
   isOverwrite,
   settled,
+  sinceOf,
   startOf,
   withoutFirst,
   type KeyState,
@@ -46,7 +47,6 @@ import {
   hasOutlivedReceipts,
   readEvidence,
   receiptExpired,
-  sinceOf,
   type OfflineKey,
   type ReceiptExpiredDetails,
 } from './offline-settle.ts'

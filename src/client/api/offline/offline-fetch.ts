@@ -9,13 +9,25 @@ import { decodeValue, typedValue } from '../../wire/values.ts'
 import type { ClientCore } from '../client-core.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
 import { inParts, KEYS_PER_REQUEST } from '../writes/batch.ts'
-import { idOf, type Base, type KeyState, type Receipt, type Receipts } from './offline-log.ts'
+import {
+  idOf,
+  sinceOf,
+  type Base,
+  type KeyState,
+  type Receipt,
+  type Receipts,
+} from './offline-log.ts'
+
+/** The session's reading of cluster time may be this much behind the time of a keyspace. */
+const SKEW_MICROS = 1e6
 
 /** The connection and the limits of one call, which all its requests share. */
 export interface Call {
   readonly core: ClientCore
   /** That of the session. */
   readonly actor: string
+  /** Whether a commit, also of a copy of the session, may have stored edits of this key. */
+  readonly mayBeSent: (state: KeyState) => boolean
   readonly deadlineMs: number
   readonly signal: AbortSignal | undefined
 }
@@ -75,21 +87,22 @@ export async function readReceipts(
       { receipts: new Map<string, Receipt>(), isIncomplete: false },
     ]),
   )
-  const wanted = states.flatMap(({ keyspace, key, base, log }) =>
-    [...new Set(log.map(({ writer }) => writer))].map((writer) => ({
-      keyspace,
-      key,
-      base,
-      writer,
-    })),
+  const wanted = states.flatMap((state) =>
+    [...new Set(state.log.map(({ writer }) => writer))].map((writer) => ({ ...state, writer })),
   )
+  /** Keys that were never fetched, with edits that may be older than their keyspace. */
+  const early: KeyName[] = []
   await inRequests(wanted, (part) => {
     const ids = part.map((id) => ({ key: keyBytes(id.key), writer: Buffer.from(id.writer, 'hex') }))
     const request = { receipts: { keyspace: part[0]!.keyspace, ids, at } }
     return read(call, request, part[0], ({ receipts }) => {
       part.forEach((id, index) => {
         const evidence = found.get(idOf(id))!
-        evidence.isIncomplete = isOfOtherKeyspace(call, id, receipts?.originalKeyspaceId ?? 0)
+        if (call.mayBeSent(id)) {
+          evidence.isIncomplete = isOfOtherKeyspace(call, id, receipts?.originalKeyspaceId ?? 0)
+          const since = id.base.context.length > 0 ? 0 : sinceOf(id)
+          if (since > 0 && since + SKEW_MICROS < (receipts?.keyspaceCreatedAt ?? 0)) early.push(id)
+        }
         const { sequence, ...written } = receipts?.receipts?.[index] ?? {}
         if (!sequence) return
         const { timestamp, outcome } = decodeWritten(written)
@@ -97,6 +110,10 @@ export async function readReceipts(
       })
     })
   })
+  if (early.length === 0) return found
+  // A value may then have come with a copy of another keyspace.
+  for (const [id, head] of await readVersions(call, early, at || (await beginSnapshot(call))))
+    found.get(id)!.isIncomplete = head.timestamp > 0 && found.get(id)!.receipts.size === 0
   return found
 }
 

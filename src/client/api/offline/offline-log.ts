@@ -254,6 +254,14 @@ export function withoutEarlyExpiries(state: KeyState, now: number): KeyState {
   }
 }
 
+/** The earliest known time at which an edit of the log was not stored; 0 = none is known. */
+export function sinceOf({ log }: KeyState): number {
+  return log.reduce(
+    (least, { since }) => (least && since ? Math.min(least, since) : least || since),
+    0,
+  )
+}
+
 export function valueAt({ value, expiry }: Contents, now: number): Value | undefined {
   return hasPassed(expiry, now) ? undefined : value
 }

@@ -219,6 +219,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   private readonly writer: string
   /** That of the writer's last edit. */
   private sequence = 0
+  /** The sequence at the last export. */
+  private exported = 0
   /** The `idOf` each key with edits since the last reading of cluster time. */
   private readonly unchecked = new Set<string>()
   private readonly turns = new OfflineTurns()
@@ -250,6 +252,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * and after `commit`, `redo`, `takeTheirs` and `discard`.
    */
   export(): string {
+    this.exported = this.sequence
     const keys = [...this.keys.values()]
     const { actor, clusterId } = this
     const keyspace = this.hasKeyspace ? this.keyspace : ''
@@ -722,7 +725,11 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   }
 
   private callOf({ core }: Client, options: CallOptions): Call {
-    return { core, actor: this.actor, deadlineMs: core.deadline(options), signal: options.signal }
+    const mayBeSent = ({ inDoubt, log }: KeyState): boolean =>
+      inDoubt > 0 ||
+      log.some((edit) => edit.writer !== this.writer || edit.sequence <= this.exported)
+    const { signal } = options
+    return { core, actor: this.actor, mayBeSent, deadlineMs: core.deadline(options), signal }
   }
 
   /** Like `namesOf`, for a call with a connection, which must fit the session. */

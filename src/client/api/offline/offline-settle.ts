@@ -3,7 +3,7 @@ import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyString, keyText } from '../../../base/ids.ts'
 import { RECEIPT_LIFETIME_MICROS } from '../../../model/receipts.ts'
 import { readReceipts, readVersions, type Call, type Evidence } from './offline-fetch.ts'
-import { idOf, settled, type Base, type KeyState } from './offline-log.ts'
+import { idOf, settled, sinceOf, type Base, type KeyState } from './offline-log.ts'
 import { hasOlderEdits, storedByOlderSdk } from './offline-older-exports.ts'
 
 /** A key of an offline session. The calls of a session that take `keys` accept it. */
@@ -72,14 +72,6 @@ export async function readEvidence(
 export function hasOutlivedReceipts({ core }: Call, state: KeyState): boolean {
   const since = sinceOf(state)
   return since > 0 && since + RECEIPT_LIFETIME_MICROS < core.dispatcher.clusterClock.now()
-}
-
-/** The earliest known time at which an edit of the log was not stored; 0 = none is known. */
-export function sinceOf({ log }: KeyState): number {
-  return log.reduce(
-    (least, { since }) => (least && since ? Math.min(least, since) : least || since),
-    0,
-  )
 }
 
 export function receiptExpired(states: readonly KeyState[]): RingKvError<ReceiptExpiredDetails> {

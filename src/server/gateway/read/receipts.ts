@@ -22,7 +22,8 @@ export function readReceipts(
   const { cluster } = context
   const { id: owner } = keyspaceOf(cluster, body.keyspace)
   const keyspace = companionOf(owner)
-  const originalKeyspaceId = cluster.view.keyspace(owner)?.restored === true ? 0 : owner
+  const { restored = false, createdAt = 0 } = cluster.view.keyspace(owner) ?? {}
+  const origin = restored ? {} : { originalKeyspaceId: owner, keyspaceCreatedAt: createdAt }
   const ids = body.ids ?? []
   if (ids.length > BATCH_MAX)
     throw invalid(`${ids.length} receipts, more than the limit of ${BATCH_MAX} for one request`)
@@ -34,7 +35,7 @@ export function readReceipts(
     if ('error' in snapshot) context.respondError(from, request.id, snapshot.error)
     else {
       const { rows, readAt } = snapshot
-      const receipts = { receipts: rows.map(encodeReceipt), readAt, originalKeyspaceId }
+      const receipts = { receipts: rows.map(encodeReceipt), readAt, ...origin }
       from.respond(request.id, { receipts })
     }
   })
