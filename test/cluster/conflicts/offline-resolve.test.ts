@@ -339,6 +339,12 @@ describe('redo', () => {
         (s) => s.patch(key, [step]),
       ],
     ),
+    [
+      'an exclusion of an element that was added again',
+      { a: ['x'] },
+      { a: ['x', 'x'] },
+      (s) => s.patch(key, [count, { op: 'exclude', path: '/a', value: 'x' }]),
+    ],
     ['lines that clash', 'a\nb', 't\nb\nu', (s) => s.put(key, 'm\nb', { onConflict: 'text' })],
     [
       'lines that clash in a field',
@@ -416,6 +422,29 @@ describe('redo', () => {
       assert.deepEqual(await stored(), { h: [7, 0, 0, 8, 5] })
     })
   }
+
+  for (const [op, base, theirs] of [
+    ['include', ['x'], ['t']],
+    ['exclude', ['b'], ['b', 'x']],
+  ] as const) {
+    it(`does not undo their change by a step to ${op} that changed nothing`, async () => {
+      const session = await fetched({ a: base })
+      session.patch(key, [{ op, path: '/a', value: 'x' }, count])
+      await run(office.put(key, { a: theirs }))
+      await redoAfterConflict(session, { onConflict: 'abort' })
+      assert.deepEqual(await stored(), { a: theirs, n: 1 })
+    })
+  }
+
+  it('does not bring a deleted list back by a removal', async () => {
+    const session = await fetched(['a', 'b'])
+    session.listRemove(key, ['a'])
+    await run(office.delete(key))
+    const older = restarted(session)
+    await redoAfterConflict(session)
+    await asked(older, { action: 'redo' })
+    assert.deepEqual([await stored(), session.pending, older.pending], [undefined, [], []])
+  })
 
   it('refuses the second list that is started without a fetch', async () => {
     await fetched(['theirs'])

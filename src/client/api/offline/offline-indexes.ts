@@ -109,6 +109,14 @@ function storedPath(
     }
     rules = rulesBelow(rules, depth, name)
   }
+  if (op === 'include' || op === 'exclude') {
+    const [own, other] = [mine, theirs].map((side) =>
+      side?.isArray ? side.elements().filter(({ text }) => text === step.value).length : 0,
+    ) as [number, number]
+    // A step that changed nothing must not undo the other writer's change.
+    if (own !== other && (op === 'include' ? own > 0 : own === 0)) return undefined
+    if (op === 'exclude' && other > own) throw overlap()
+  }
   if (!OVERWRITES.includes(op) || mine?.text === theirs?.text) return found
   const isAssignment = op === 'add' || op === 'replace'
   if (isAssignment ? step.value === mine?.text : op === 'remove' && !theirs) return undefined

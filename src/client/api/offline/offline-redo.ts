@@ -5,7 +5,7 @@
  * | the edit | becomes |
  * | --- | --- |
  * | an increment, append or prepend | itself |
- * | a removal from a list | itself, unless the other side has added one of its elements |
+ * | a removal from a list | itself, unless the other side has added one of its elements; nothing if the list is gone |
  * | a patch | itself, adapted to the stored document (offline-indexes.ts), or else like a put |
  * | a put or merge patch | its merge with the stored value, where it wins scalars that clash |
  * | a delete, or a put after an assumed expiry | itself, unless a list or document has changed |
@@ -75,6 +75,8 @@ export function redone(state: KeyState, head: Base, now: number, rules: RedoRule
       next = appended(next, { op: 'delete', writer, sequence, date, since: now, older })
     }
     const seen = logged.followsExpiry ? { value: undefined, expiry: 0 } : before
+    // It would bring the deleted list back, empty.
+    if (edit.op === 'remove' && seen.value && next.local.value === undefined) continue
     const merge = (): Value => mergedPut(state, seen, next.local.value, contents.value!, rules)
     if (edit.op !== 'put' && (edit.digest === undefined || next.local.digest === undefined)) {
       try {
@@ -108,7 +110,8 @@ export function redone(state: KeyState, head: Base, now: number, rules: RedoRule
     const expiry = isKept && next.local.value !== undefined ? undefined : put.expiry
     next = appended(next, { ...put, value, expiry })
   }
-  return next
+  if (next.log.length === 0) return unedited(state, start)
+  return { ...next, inDoubt: Math.min(inDoubt, next.log.length) }
 }
 
 /** The number of leading edits that have ended with the TTL of a put. */
