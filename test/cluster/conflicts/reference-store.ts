@@ -81,9 +81,8 @@ export class ReferenceKey {
     const kept = this.read().expiresAt
     const store = (outcome: Outcome, result: Doc | undefined): Outcome => {
       const isUnseen =
-        seen?.isExpiryHidden === true || (outcome === 'MERGED' && kept !== seen?.expiresAt)
-      const missesExpiry =
-        isUnseen && expiresAt === Infinity && outcome !== 'WON' && current !== undefined
+        seen?.isExpiryHidden === true || (outcome !== 'APPLIED' && kept !== seen?.expiresAt)
+      const missesExpiry = isUnseen && expiresAt === Infinity && current !== undefined
       return this.store(outcome, result, missesExpiry ? kept : expiresAt, this.now, isReplacement)
     }
     if (seen === undefined) return store('APPLIED', value)
@@ -119,7 +118,7 @@ export class ReferenceKey {
     const replaces = policy === 'lww' && !isPatch
     const missesTtl = write.expiresAt === Infinity && theirExpiry !== base.expiresAt
     const keepsTtl = start === 'same' && (write.expiresAt === base.expiresAt || missesTtl)
-    const inherits = keepsTtl && current !== undefined && (isBase || !replaces)
+    const inherits = keepsTtl && current !== undefined
     const expiresAt = inherits ? theirExpiry : write.expiresAt
     // A put whose expiry has passed counts as a delete.
     const store = (outcome: Outcome, result: Doc | undefined, madeAt: number): Outcome =>
