@@ -282,7 +282,7 @@ describe('redo', () => {
   const replace = (path, value) => ({ op: 'replace', path, value })
   const count = { op: 'increment', path: '/n', value: 1 }
   const lww = { merge: { '/s': 'lww' } }
-  const byPosition = { merge: { '/h': 'position' } }
+  const byPosition = { merge: { '/h': 'position' } } as const
 
   for (const [name, base, theirs, edit] of [
     ['a put of a deleted value', 'a', undefined, (s) => s.put(key, 'b')],
@@ -377,7 +377,7 @@ describe('redo', () => {
       (s) => s.put(key, 'm', { onConflict: 'lww' }),
     ],
   ] as const) {
-    it(`refuses ${name}, which stays pending`, async () => {
+    it(`refuses ${name as string}, which stays pending`, async () => {
       const session = await fetched(base)
       edit(session)
       const { pending } = session
@@ -444,6 +444,16 @@ describe('redo', () => {
     await redoAfterConflict(session)
     await asked(older, { action: 'redo' })
     assert.deepEqual([await stored(), session.pending, older.pending], [undefined, [], []])
+  })
+
+  it('keeps the patch of another day pending, until a commit has the rule position', async () => {
+    const session = await fetched({ h: [0, 0, 0, 0] })
+    session.patch(key, [replace('/h/3', 6)])
+    await run(office.put(key, { h: [8, 8, 0, 0] }))
+    const error = await sdk.errorOf(session.redo(van, await sdk.conflictsOf(session.commit(van))))
+    assert.deepEqual([error.code, isRedoFailed(error)], ['CONFLICT', false])
+    await run(session.commit(van, byPosition))
+    assert.deepEqual(await stored(), { h: [8, 8, 0, 6] })
   })
 
   it('refuses the second list that is started without a fetch', async () => {

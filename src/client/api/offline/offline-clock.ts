@@ -55,7 +55,7 @@ export class OfflineClock {
     return { wall: this.wallMicros(), elapsed: Math.floor(this.elapsed.monotonicMs() * 1000) }
   }
 
-  /** Corrects the edits since the last reading of cluster time by the next, before `synchronize`. */
+  /** Corrects the edits since the last reading of cluster time. It must precede `synchronize`. */
   corrected(state: KeyState, reading: number): KeyState {
     // A clock that is ahead now may have been right at the edit, so no offset is subtracted.
     const offset = reading - this.now()

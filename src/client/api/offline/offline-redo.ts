@@ -5,7 +5,8 @@
  * | the edit | becomes |
  * | --- | --- |
  * | an increment, append or prepend | itself |
- * | a removal from a list | itself, unless the other side has added one of its elements; nothing if the list is gone |
+ * | a removal from a list | itself, unless the other side added one of its elements |
+ * | a removal from a list that is gone | nothing |
  * | a patch | itself, adapted to the stored document (offline-indexes.ts), or else like a put |
  * | a put or merge patch | its merge with the stored value, where it wins scalars that clash |
  * | a delete, or a put after an assumed expiry | itself, unless a list or document has changed |
