@@ -1,5 +1,6 @@
 /** The option `resolve` of an offline commit, what `redo` leaves to it, and the device's clock. */
 import assert from 'node:assert/strict'
+import { systemClock } from '../../../src/base/clock.ts'
 import { OfflineSession } from '../../../src/client/api/client.ts'
 import { describeConflict, isRedoFailed, UNKNOWN_BASE } from '../../../src/client/index.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
@@ -223,6 +224,40 @@ describe('the option resolve of an offline commit', () => {
       [11n, 1n],
     )
   })
+
+  it('is told so for a key that was never fetched, but not for edits that no copy has', async () => {
+    const { node } = cluster.node(1)
+    const create = (name) => run(createKeyspace(node, new wire.CreateKeyspaceRequest({ name })))
+    const [poll, merge] = [{ keyspace: 'poll' }, { '/votes': 'counter' } as const]
+    await create('poll')
+    await run(office.put('total', 10n, poll))
+    const [session, live] = [0, 1].map(() => van.offlineSession({ wallMicros }))
+    for (const each of [session, live]) await run(each.fetch(van, ['total'], poll))
+    session.put('tea', { votes: 1 }, { ...poll, merge })
+    const older = restarted(session)
+    await run(session.commit(van))
+    await cluster.time.pass(2_000)
+    await create('poll-copy')
+    for (const [each, value] of Object.entries({ total: 10n, tea: { votes: 1 } }))
+      await run(office.put(each, value, { keyspace: 'poll-copy' }))
+    for (const [name, newName] of [
+      ['poll', 'poll-before'],
+      ['poll-copy', 'poll'],
+    ])
+      await run(renameKeyspace(node, new wire.RenameKeyspaceRequest({ name, newName })))
+    older.put('jam', { votes: 1 }, poll)
+    const [{ key, reason }] = await asked(restarted(older), { action: 'theirs' })
+    assert.deepEqual([key, reason], ['tea', 'RECEIPT_EXPIRED'])
+    live.increment('total', 1, poll)
+    await asked(live, { action: 'redo' })
+    const rows = await run(
+      Promise.all(['tea', 'jam', 'total'].map((each) => office.get(each, poll))),
+    )
+    assert.deepEqual(
+      rows.map((row) => row!.value),
+      [{ votes: 1 }, { votes: 1 }, 11n],
+    )
+  })
 })
 
 describe('the option resolve at cluster version 15', () => {
@@ -247,6 +282,7 @@ describe('redo', () => {
   const replace = (path, value) => ({ op: 'replace', path, value })
   const count = { op: 'increment', path: '/n', value: 1 }
   const lww = { merge: { '/s': 'lww' } }
+  const byPosition = { merge: { '/h': 'position' } } as const
 
   for (const [name, base, theirs, edit] of [
     ['a put of a deleted value', 'a', undefined, (s) => s.put(key, 'b')],
@@ -266,6 +302,48 @@ describe('redo', () => {
       [8, 8, 8, 8, 8],
       [7, 8, 8, 8, 6],
       (s) => s.put(key, [8, 0, 8, 8, 8]),
+    ],
+    [
+      'a patch of hours that may have been corrected',
+      { h: [8, 8] },
+      { h: [7, 8, 8] },
+      (s) => s.patch(key, [replace('/h/1', 0)]),
+    ],
+    [
+      'an increment of hours that may have been corrected',
+      { h: [8, 8, 6] },
+      { h: [7, 8, 8, 6] },
+      (s) => s.patch(key, [{ ...count, path: '/h/1' }]),
+    ],
+    [
+      'an insertion between hours that may have been corrected',
+      { h: [8, 8] },
+      { h: [7, 8, 8] },
+      (s) => s.patch(key, [{ op: 'add', path: '/h/1', value: 0 }]),
+    ],
+    ...[
+      { op: 'remove', path: '/h/0' },
+      { op: 'add', path: '/h/0', value: 4 },
+      { op: 'move', from: '/h/0', path: '/first' },
+    ].map((step) => [
+      `a step that shifts fixed positions: ${step.op} ${step.path}`,
+      { h: [1, 2, 3] },
+      { h: [1, 0, 3] },
+      (s) => s.patch(key, [step], byPosition),
+    ]),
+    ...[replace('/a/b', 2), { ...count, path: '/a/b' }, { op: 'add', path: '/a/c', value: 1 }].map(
+      (step) => [
+        `a step to ${step.op} inside an object that was removed`,
+        { a: { b: 1, s: 'x' } },
+        {},
+        (s) => s.patch(key, [step]),
+      ],
+    ),
+    [
+      'an exclusion of an element that was added again',
+      { a: ['x'] },
+      { a: ['x', 'x'] },
+      (s) => s.patch(key, [count, { op: 'exclude', path: '/a', value: 'x' }]),
     ],
     ['lines that clash', 'a\nb', 't\nb\nu', (s) => s.put(key, 'm\nb', { onConflict: 'text' })],
     [
@@ -299,7 +377,7 @@ describe('redo', () => {
       (s) => s.put(key, 'm', { onConflict: 'lww' }),
     ],
   ] as const) {
-    it(`refuses ${name}, which stays pending`, async () => {
+    it(`refuses ${name as string}, which stays pending`, async () => {
       const session = await fetched(base)
       edit(session)
       const { pending } = session
@@ -323,6 +401,60 @@ describe('redo', () => {
       assert.deepEqual(await stored(), { a: 'theirs' })
     })
   }
+
+  for (const [name, edit] of Object.entries({
+    put: (s) => s.put(key, { h: [8, 0, 8, 8, 5] }, byPosition),
+    'merge patch': (s) => s.mergePatch(key, { h: [8, 0, 8, 8, 5] }, byPosition),
+    patch: (s) => s.patch(key, [replace('/h/1', 0), replace('/h/4', 5)], byPosition),
+    'removal and insertion': (s) => {
+      const again = [
+        { op: 'remove', path: '/h/1' },
+        { op: 'add', path: '/h/1', value: 0 },
+      ]
+      s.patch(key, [...again, replace('/h/4', 5)], byPosition)
+    },
+  })) {
+    it(`keeps each day in place under the rule position, in a ${name}`, async () => {
+      const session = await fetched({ h: [8, 8, 8, 8, 8] })
+      edit(session)
+      await run(office.put(key, { h: [7, 8, 0, 8, 6] }))
+      await asked(session, { action: 'redo' })
+      assert.deepEqual(await stored(), { h: [7, 0, 0, 8, 5] })
+    })
+  }
+
+  for (const [op, base, theirs] of [
+    ['include', ['x'], ['t']],
+    ['exclude', ['b'], ['b', 'x']],
+  ] as const) {
+    it(`does not undo their change by a step to ${op} that changed nothing`, async () => {
+      const session = await fetched({ a: base })
+      session.patch(key, [{ op, path: '/a', value: 'x' }, count])
+      await run(office.put(key, { a: theirs }))
+      await redoAfterConflict(session, { onConflict: 'abort' })
+      assert.deepEqual(await stored(), { a: theirs, n: 1 })
+    })
+  }
+
+  it('does not bring a deleted list back by a removal', async () => {
+    const session = await fetched(['a', 'b'])
+    session.listRemove(key, ['a'])
+    await run(office.delete(key))
+    const older = restarted(session)
+    await redoAfterConflict(session)
+    await asked(older, { action: 'redo' })
+    assert.deepEqual([await stored(), session.pending, older.pending], [undefined, [], []])
+  })
+
+  it('keeps the patch of another day pending, until a commit has the rule position', async () => {
+    const session = await fetched({ h: [0, 0, 0, 0] })
+    session.patch(key, [replace('/h/3', 6)])
+    await run(office.put(key, { h: [8, 8, 0, 0] }))
+    const error = await sdk.errorOf(session.redo(van, await sdk.conflictsOf(session.commit(van))))
+    assert.deepEqual([error.code, isRedoFailed(error)], ['CONFLICT', false])
+    await run(session.commit(van, byPosition))
+    assert.deepEqual(await stored(), { h: [8, 8, 0, 6] })
+  })
 
   it('refuses the second list that is started without a fetch', async () => {
     await fetched(['theirs'])
@@ -393,6 +525,39 @@ describe('the expiry and the age of an offline edit', () => {
       })
     }
   }
+
+  describe('by the system clock', () => {
+    const real = { ...systemClock }
+    let offset = 0
+    beforeEach(() => {
+      const wallMicros = () => cluster.node(1).time.wallMicros() + offset
+      Object.assign(systemClock, { wallMicros })
+    })
+    afterEach(() => Object.assign(systemClock, real))
+
+    it('keeps a TTL if the clock was behind, and is corrected before the commit', async () => {
+      for (const isImported of [false, true]) {
+        const saved = (await fetched()).export()
+        await cluster.time.pass(MINUTE_MS)
+        offset = -2 * HOUR_MS * 1000
+        const session = isImported ? OfflineSession.import(saved) : van.offlineSession()
+        session.put(key, 'code', { ttlMs: 50_000 })
+        offset = 0
+        await run(session.commit(van))
+        assert.equal(await stored(), 'code')
+      }
+    })
+
+    it('lets a TTL pass while a virtual machine is paused', async () => {
+      await fetched()
+      const session = van.offlineSession()
+      await run(session.fetch(van, [key]))
+      session.put(key, 'code', { ttlMs: 30_000 })
+      await cluster.time.pass(60_000)
+      await run(session.commit(van))
+      assert.equal(await stored(), undefined)
+    })
+  })
 
   for (const redoes of [false, true]) {
     it(`keeps a TTL that was shortened unseen in every put${redoes ? ' after a redo' : ''}, until a fetch`, async () => {

@@ -32,6 +32,7 @@ import {
   idOf,
   isOverwrite,
   settled,
+  sinceOf,
   startOf,
   withoutFirst,
   type KeyState,
@@ -47,7 +48,6 @@ import {
   hasOutlivedReceipts,
   readEvidence,
   receiptExpired,
-  sinceOf,
   type OfflineKey,
   type ReceiptExpiredDetails,
 } from './offline-settle.ts'
