@@ -105,7 +105,7 @@ const READ: readonly Target[] = [
     [decodeDefinition, decodeClientRules],
     (message: wire.DefineCollectionRequest) => [
       decodeClientRules(message.merge?.rules),
-      decodeDefinition(message),
+      decodeDefinition(TEST_CONTEXT.view, message),
     ],
   ),
   request(`${KV}/Increment`, [decodeIncrement], (message: wire.IncrementRequest) =>

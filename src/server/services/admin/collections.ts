@@ -1,5 +1,6 @@
 /** The Admin RPCs that define and drop collections. collection-info.ts has those that read them. */
 import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
+import type { Versioned } from '../../../base/features.ts'
 import { inTime } from '../../../base/sleep.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import { decodeIndex } from '../../../net/wire/index-definitions.ts'
@@ -46,7 +47,10 @@ export class Collections {
   ): Promise<wire.DefineCollectionResponse.$Properties> {
     const { node } = this
     const name = request.keyspace || DEFAULT_KEYSPACE_NAME
-    const definition = { ...decodeDefinition(node, request), replaceMerge: request.replaceMerge }
+    const definition = {
+      ...decodeDefinition(node.cluster.view, request),
+      replaceMerge: request.replaceMerge,
+    }
     const mayAlter = authorizerOf(node, request)?.administers(name) ?? true
     const known = node.cluster.view.keyspaceNamed(name)
     // Placement reports an invalid definition.
@@ -160,7 +164,7 @@ function resultOf(reply: PlacementReply): Defined {
 
 /** @throws RingKvError INVALID_ARGUMENT, UNIMPLEMENTED */
 export function decodeDefinition(
-  node: Node,
+  view: Versioned,
   request: wire.CollectionDefinition.$Properties,
 ): Definition {
   const { name, prefix, merge, indexes, superseded } = request
@@ -173,6 +177,6 @@ export function decodeDefinition(
   }
   const problem = definitionProblem(definition)
   if (problem !== undefined) throw invalid(problem)
-  requireRules(node.cluster.view, definition.merge ?? [])
+  requireRules(view, definition.merge ?? [])
   return definition
 }
