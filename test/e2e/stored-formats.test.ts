@@ -16,6 +16,7 @@ import {
   assertDeletions,
   assertLateEdits,
   assertReceipts,
+  assertTimeSheets,
   readContents,
   type Kvctl,
 } from '../formats/contents.ts'
@@ -191,6 +192,7 @@ describe('stored data of earlier releases', () => {
           const writer = await RingKv.connect(addresses, { actor: 'writer', timeoutMs: MINUTE_MS })
           await assertReceipts(writer, OfflineSession).finally(() => writer.close())
         }
+        if (format >= 16) await assertTimeSheets(client)
         if (ending === 'killed') await assertKeyIndex(client)
         if (format >= 14) await assertPausedReplacement(kvctl)
         if (format >= 14 && ending === 'stopped') await assertReplacementEnds(kvctl)

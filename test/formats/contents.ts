@@ -221,6 +221,32 @@ export async function writeOutlines(kv: Sdk.RingKvClient): Promise<void> {
   await kv.put('medium-large', { text: 'n'.repeat(MEDIUM_BYTES['medium-large']) })
 }
 
+/** From format 16 on: the rule `position`, a kept expiry, and a conflict with an expired side. */
+export async function writeTimeSheets(kv: Sdk.RingKvClient): Promise<void> {
+  const merge = { '/hours': 'position' } as const
+  await kv.defineCollection('sheets', { prefix: 'sheet:', merge })
+  const { context } = await kv.put('sheet:1', { hours: [8, 8, 8] })
+  await kv.put('sheet:1', { hours: [0, 8, 8] }, { ttlMs: 30 * DAY_MS })
+  const { stored } = await kv.put('sheet:1', { hours: [8, 4, 8] }, { context, merge })
+  await kv.put('sheet:1', { hours: [0, 4, 6] }, { context: stored!.context })
+
+  const draft = await kv.put('sheet:2', { hours: [8] })
+  await kv.put('sheet:2', { hours: [4] }, { ttlMs: 1 })
+  await eventually('the sheet has expired', async () => (await kv.get('sheet:2')) === undefined)
+  const late = kv.put('sheet:2', { hours: [6] }, { context: draft.context })
+  await assert.rejects(late, { code: 'CONFLICT' })
+}
+
+export async function assertTimeSheets(kv: Sdk.RingKvClient): Promise<void> {
+  const { context, value, expiry } = await kv.read('sheet:1')
+  assert.deepEqual([value, expiry > 0], [{ hours: [0, 4, 6] }, true])
+  await kv.put('sheet:1', { hours: [4, 4, 6] })
+  const merged = await kv.put('sheet:1', { hours: [0, 6, 6] }, { context })
+  assert.deepEqual(merged.value, { hours: [4, 6, 6] })
+  const [conflict] = (await kv.conflicts('sheet:2')).conflicts
+  assert(conflict!.theirs!.expiredAt! > conflict!.theirs!.timestamp)
+}
+
 /** Commits those exports again. Only the receipts keep their edits from counting twice. */
 export async function assertReceipts(
   kv: Sdk.RingKvClient,

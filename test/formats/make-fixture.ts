@@ -28,6 +28,7 @@ import {
   writeOutlines,
   writeReceipts,
   writeRestoredKeyspace,
+  writeTimeSheets,
   type Kvctl,
 } from './contents.ts'
 import {
@@ -121,6 +122,7 @@ async function makeEnding(ending: Ending): Promise<void> {
   if (format >= 14) await writeAndClose(await sdk.RingKv.connect(ADDRESSES))
   if (format >= 15) await writeReceipts(kv)
   if (format >= 15) await writeOutlines(kv)
+  if (format >= 16) await writeTimeSheets(kv)
   if (format >= 6) await writeRestoredKeyspace(kvctl, join(work, `repository-${ending}`))
   if (format >= 10) {
     await writePlaces(kv)
