@@ -46,6 +46,17 @@ export function dateOf(time: DateInput): Date {
 }
 
 /**
+ * A `Date` as it is, and another time in the spelling of one, so that the two compare as text.
+ * Temporal omits trailing zeros, and may have an offset.
+ */
+export function asDateJson(time: DateInput): Date | string {
+  if (types.isDate(time)) return time
+  const date = dateOf(time)
+  const nanos = time.epochNanoseconds - BigInt(date.getTime()) * UNIT_NS.milliseconds
+  return date.toISOString().replace('Z', nanos > 0n ? `${String(nanos).padStart(6, '0')}Z` : 'Z')
+}
+
+/**
  * The caller checks the range of the result.
  * @throws RingKvError INVALID_ARGUMENT for another type, and for a duration of no fixed length
  */

@@ -9,6 +9,7 @@ import { documentText, type JsonData } from '../../wire/documents.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../../wire/entries.ts'
 import type { KeyInput } from '../../wire/keys.ts'
 import { withCallerStack } from '../caller-stack.ts'
+import { asDateJson, isDateInput } from '../../wire/times.ts'
 import type { ClientCore, Invocation } from '../client-core.ts'
 import type { CallOptions, KeyspaceOptions } from '../options/options.ts'
 import { partitionField, type PartitionOption } from '../options/partition-option.ts'
@@ -327,7 +328,9 @@ function encodeFilter(filter: QueryFilter): wire.IndexFilter.$Properties {
     equals: Array.from(equals, (value, at) => documentText(value, () => `equals[${at}]`)),
   }
   for (const name of ['gt', 'gte', 'lt', 'lte', 'startsWith'] as const) {
-    if (filter[name] !== undefined) encoded[name] = documentText(filter[name], () => name)
+    const bound: unknown = filter[name]
+    if (bound === undefined) continue
+    encoded[name] = documentText(isDateInput(bound) ? asDateJson(bound) : bound, () => name)
   }
   return encoded
 }

@@ -250,6 +250,23 @@ describe('client: the objects of Temporal', () => {
     assert.equal(await run(queue.receive({ waitMs: seconds(3) })), undefined)
   })
 
+  it('select the same documents as a Date, with and without the type of a field', async () => {
+    const indexes = { plain: ['/at'], typed: [{ path: '/at', type: 'time' }] } as const
+    const events = await run(
+      kv.defineCollection('events', { prefix: 'event:', indexes, wait: true }),
+    )
+    const start = Date.UTC(2026, 2, 1, 12)
+    for (const ms of [-1, 0, 500, 1000])
+      await run(events.put(`${ms}`, { at: new Date(start + ms) }))
+    const instant = Temporal.Instant.fromEpochMilliseconds(start)
+    for (const index of ['plain', 'typed'] as const) {
+      for (const time of [instant, instant.toZonedDateTimeISO('Asia/Tokyo')]) {
+        const counts = ['gt', 'gte', 'lt', 'lte'].map((it) => events.count(index, { [it]: time }))
+        assert.deepEqual(await run(Promise.all(counts)), [2, 3, 1, 2])
+      }
+    }
+  })
+
   it('reach the Admin service as numbers', async () => {
     const requests: object[] = []
     const record = (request: object) => (requests.push(request), {})
