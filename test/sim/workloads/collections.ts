@@ -291,7 +291,12 @@ export class Collections implements Workload {
   private async createKeyspace(goesOn = () => this.world.active): Promise<void> {
     const isMissing = (): boolean => goesOn() && this.knownKeyspace() === undefined
     const changes = { transactionLifetimeMs: RETENTION_MS }
-    await this.propose({ kind: 'set-settings', changes }, isMissing)
+    // Another workload may have a shorter retention, which the lifetime must not exceed.
+    const isTooLong = (): boolean => {
+      const settings = this.world.cluster.running[0]?.node.cluster.view.settings
+      return settings === undefined || settings.transactionLifetimeMs > RETENTION_MS
+    }
+    await this.propose({ kind: 'set-settings', changes }, () => isMissing() && isTooLong())
     const spec = { ...DEFAULT_KEYSPACE_SPEC, name: keyspace, retentionMs: RETENTION_MS }
     await this.propose({ kind: 'create-keyspace', at: timestamp(0), ...spec }, isMissing)
     await this.propose(defineCommand(ISSUES, INDEXES), goesOn)
