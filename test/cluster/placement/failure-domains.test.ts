@@ -5,7 +5,7 @@ import { wire } from '../../../src/net/wire/protobuf.ts'
 import type { Descriptor } from '../../../src/shard/descriptor.ts'
 import { assertDistinctHosts } from '../../sim/failure-domains.ts'
 import { CheckedLoad } from '../rig/checked-load.ts'
-import { BEFORE } from '../rig/releases.ts'
+import { releaseAt } from '../rig/releases.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import { RigOperator } from '../rig/rig-operator.ts'
 
@@ -181,7 +181,7 @@ describe('nodes without labels on shared machines', () => {
   })
 
   it('are separated if an older release has placed them together', async () => {
-    await start('ababcc', { release: BEFORE })
+    await start('ababcc', { release: releaseAt(14) })
     await spreadOver('abc')
     assert(shards().some(hasMoved))
   })
