@@ -248,16 +248,16 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   ListImports: { imports: [] },
   ListSymptoms: {},
   ShowVersion: {
-    version: 14,
-    software: '0.14.0',
+    version: 15,
+    software: '0.16.0',
     held: true,
-    reachable: 14,
+    reachable: 15,
     holders: [
-      { node: 2, software: '0.15.0', newest: 14 },
-      { node: 3, software: '0.16.0' },
+      { node: 2, software: '0.16.0', newest: 15 },
+      { node: 3, software: '0.17.0' },
     ],
   },
-  FinalizeVersion: { version: 15, software: '0.16.0', reachable: 15 },
+  FinalizeVersion: { version: 16, software: '0.17.0', reachable: 16 },
   ListSettings: { settings: SETTINGS },
   ChangeSettings: { changes: [{ name: 'clockActors', from: 64, to: 128 }] },
   WhoAmI: {

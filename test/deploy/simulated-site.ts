@@ -22,7 +22,6 @@ import { DeploySession } from '../../src/cli/deploy/session.ts'
 import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import { CertificateFolder } from '../../src/deploy/certificates/folder.ts'
 import { planCertificates } from '../../src/deploy/plan/certificate-plan.ts'
-import { OWN_MANIFEST } from '../../src/deploy/plan/manifest.ts'
 import type { Script } from '../../src/deploy/remote/script.ts'
 import { Ssh, UnreachableError } from '../../src/deploy/remote/ssh.ts'
 import { readTopology } from '../../src/deploy/topology/read.ts'
@@ -409,7 +408,9 @@ export function idOf(host: string): number {
   return Number(host.split('.').at(-1))
 }
 
-/** As in real packages, only that of this release states its cluster versions. */
+/** As in real packages, only those since 0.16.0 state their cluster versions. */
 function manifestOf({ version, release }: Software): string {
-  return JSON.stringify({ name: 'ringkv', ...(release === RELEASE && OWN_MANIFEST), version })
+  const { newest } = release.supported
+  const clusterVersions = newest >= 15 ? { oldest: newest - 1, newest } : undefined
+  return JSON.stringify({ name: 'ringkv', clusterVersions, version })
 }

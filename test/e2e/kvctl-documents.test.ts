@@ -267,7 +267,7 @@ describe('kvctl with documents', () => {
     assert.equal(await tracker('count issues --partition p'), '1')
     await tracker(`del 'issue:{p}'`)
     await tracker(`put 'issue:{a7}' '{"owner":"ada"}' --json`)
-    await tracker('scan --collection issues --partition 7', 2)
+    assert.equal(await tracker('scan --collection issues --partition 7 -o name'), '')
     await tracker(`del 'issue:{a7}'`)
     assert.deepEqual(await data('count --prefix issue: --limit 4 --keyspace tracker'), { count: 4 })
     for (const [line, exit] of [

@@ -19,9 +19,12 @@ const SMOKE = ['first-use', 'readme', 'kill-and-restore', 'crashes', 'leader-kil
 
 /** These need the npm registry, or another product such as systemd, Chromium, nginx or Java. */
 export const OUTSIDE = [
-  ...['installation', 'packaged-node', 'package', 'versions', 'migration', 'older-sdk'],
-  ...['hosts', 'console', 'monitoring', 'nginx', 's3-store', 'hdr-histogram', 'chart'],
-].map((name) => `test/operations/${name}.test.ts`)
+  'test/e2e/offline-edits.test.ts',
+  ...[
+    ...['installation', 'packaged-node', 'package', 'versions', 'migration', 'older-sdk'],
+    ...['hosts', 'console', 'monitoring', 'nginx', 's3-store', 'hdr-histogram', 'chart'],
+  ].map((name) => `test/operations/${name}.test.ts`),
+]
 
 /** Linux gives each of its dozen services as much CPU as a whole other test with its cluster. */
 const EXCLUSIVE = 'test/operations/hosts.test.ts'

@@ -1,5 +1,8 @@
 /** Fuzz targets for client input: the requests of every method, and session frames. */
-import { decodeRules as decodeClientRules } from '../../../src/client/api/options/document-options.ts'
+import {
+  decodeRules as decodeClientRules,
+  decodeUsableRules,
+} from '../../../src/client/api/options/document-options.ts'
 import { decodePolicy as decodeClientPolicy } from '../../../src/client/api/options/options.ts'
 import { REQUESTS } from '../../../src/gen/schema.js'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
@@ -102,9 +105,10 @@ const READ: readonly Target[] = [
   ),
   request(
     '/ringkv.v1.Admin/DefineCollection',
-    [decodeDefinition, decodeClientRules],
+    [decodeDefinition, decodeClientRules, decodeUsableRules],
     (message: wire.DefineCollectionRequest) => [
       decodeClientRules(message.merge?.rules),
+      decodeUsableRules(message.merge?.rules),
       decodeDefinition(TEST_CONTEXT.view, message),
     ],
   ),

@@ -1,7 +1,7 @@
 /** Fuzz targets for the responses that nodes send to clients, and for index definitions. */
 import { decodePartitionRule } from '../../../src/client/dispatch/routes.ts'
 import { decodeClock } from '../../../src/client/wire/clocks.ts'
-import { decodeConflict, decodeLogged } from '../../../src/client/wire/conflicts.ts'
+import { decodeConflict, decodeField, decodeLogged } from '../../../src/client/wire/conflicts.ts'
 import {
   decodeKeyedRow,
   decodeOutcome,
@@ -22,7 +22,7 @@ import { message } from './message.ts'
 
 export const RESPONSE_TARGETS: readonly Target[] = [
   message('PartitionRule', wire.PartitionRule, [decodePartitionRule], decodePartitionRule),
-  message('Conflict', wire.Conflict, [decodeConflict], decodeConflict),
+  message('Conflict', wire.Conflict, [decodeConflict, decodeField], decodeConflict),
   message('LoggedConflict', wire.LoggedConflict, [decodeLogged], decodeLogged),
   message('VectorClock', wire.VectorClock, [decodeClock], decodeClock),
   message('Row', wire.Row, [decodeRow, decodeKeyedRow, decodeValue], (row) => [
