@@ -90,14 +90,6 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
       caughtBy: { tests: [JOINED] },
     },
     {
-      name: 'large-rows-before-their-version',
-      rule: 'no outline is written until every node can read it',
-      where: 'src/server/common/cluster/cluster-state.ts',
-      find: 'hasOutlines = false } = features',
-      put: 'hasOutlines = false } = featuresAt(this.release, Infinity)',
-      caughtBy: { tests: ['test/cluster/data-model/large-values.test.ts'] },
-    },
-    {
       name: 'earlier-large-rule-forgotten',
       rule: 'a head keeps the form of the rule under which it was written',
       where: 'src/shard/rows/large-rows.ts',

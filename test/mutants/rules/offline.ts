@@ -201,7 +201,7 @@ export const OFFLINE: MutantGroup = {
       rule: 'edits that may be stored are redone only by force',
       where: 'src/client/api/offline/offline-resolve.ts',
       find: 'this.needsForce && answer.force !== true',
-      put: 'mayBeStored && answer.force === false',
+      put: 'this.needsForce && answer.force === false',
       caughtBy: RESOLVE,
     },
     {
