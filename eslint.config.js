@@ -45,8 +45,6 @@ export default tseslint.config(
         'error',
         { considerDefaultExhaustiveForUnions: true },
       ],
-      // `void` as a type argument, as in `Promise.withResolvers<void>()`, is reported in error.
-      '@typescript-eslint/no-invalid-void-type': 'off',
       // The source states its types, also where they could be inferred.
       '@typescript-eslint/no-unnecessary-type-annotations': 'off',
       // zod's transforms return `z.NEVER` after an issue, and tests pass bad input as `never`.

@@ -51,7 +51,7 @@ export async function takePort(port: number): Promise<void> {
 
 /** Undefined if the port is claimed or in use. */
 export async function borrowPort(port: number): Promise<Loan | undefined> {
-  const { promise: recalled, resolve: recall } = Promise.withResolvers<void>()
+  const { promise: recalled, resolve: recall }: PromiseWithResolvers<void> = Promise.withResolvers()
   const socket = await claim(port, recall)
   if (socket === undefined) return undefined
   if ((await portProblem(port)) === undefined) return { recalled, release: () => socket.close() }

@@ -187,7 +187,7 @@ describe('queries and counts equal those of SQLite', () => {
   // The build indexes one half of the documents, and their writes the other.
   before(async () => {
     data = await OrderedData.started({ nodes: 4, settings: { initialShards: 4 } })
-    oracle = await SqliteOracle.open()
+    oracle = new SqliteOracle()
     values = await sampleValues(oracle)
     for (const [at, document] of (await fc.sample(documentsOf(values), DOCUMENTS)).entries()) {
       await data.run(write(keys[at]!, document))

@@ -179,7 +179,7 @@ export class DriverRig {
       initialState: () => ({ hardState: hard(1, 0, 1) }),
     } as unknown as ReturnType<RaftLog['shard']>)
     raftLog.append.callsFake((items) => {
-      const done = Promise.withResolvers<void>()
+      const done: PromiseWithResolvers<void> = Promise.withResolvers()
       this.appends.push({ items, done })
       return done.promise
     })

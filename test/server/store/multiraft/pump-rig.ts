@@ -113,19 +113,21 @@ class SlowEngine {
     const { writes, gets, flushes } = this
     this.engine = Object.assign(Object.create(engine) as Engine, {
       write: async (batch: WriteBatch): Promise<void> => {
-        const write = { rows: rowsOf(batch), done: Promise.withResolvers<void>() }
+        const done: PromiseWithResolvers<void> = Promise.withResolvers()
+        const write = { rows: rowsOf(batch), done }
         writes.push(write)
         await write.done.promise
       },
       multiGet: async (keys: readonly Buffer[]): Promise<undefined[]> => {
-        const get = { keys: keys.map(String), done: Promise.withResolvers<void>() }
+        const done: PromiseWithResolvers<void> = Promise.withResolvers()
+        const get = { keys: keys.map(String), done }
         gets.push(get)
         await get.done.promise
         return keys.map(() => undefined)
       },
       iterate: (): Promise<Row[]> => Promise.resolve([]),
       flush: (): Promise<void> => {
-        const flush = Promise.withResolvers<void>()
+        const flush: PromiseWithResolvers<void> = Promise.withResolvers()
         flushes.push(flush)
         return flush.promise
       },

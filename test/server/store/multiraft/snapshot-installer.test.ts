@@ -28,7 +28,7 @@ describe('the snapshot installer', () => {
   function slowInstall() {
     const next = replicaOf(shard, core)
     next.state.appliedIndex = next.state.stagedIndex = 50
-    const installed = Promise.withResolvers<void>()
+    const installed: PromiseWithResolvers<void> = Promise.withResolvers()
     installSnapshot.callsFake(async () => {
       await installed.promise
       return next
