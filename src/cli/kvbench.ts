@@ -27,6 +27,7 @@ import { sumOfRuns } from './kvbench/sum.ts'
 import { cellsOf, pointOf, TIMELINE_TITLES, timelineLine } from './kvbench/timeline.ts'
 import { isWorkerProcess, serveAsWorker, Workers } from './kvbench/workers.ts'
 import { CliError, EXIT_FAILED, EXIT_INTERRUPTED, usageError } from '../base/exit.ts'
+import { disableFastApiCalls } from '../base/fast-api-calls.ts'
 import { printableLines } from '../base/printable.ts'
 import { reportFailure } from './kvctl/common/failure.ts'
 import { ProgressLine, renderProgress } from './kvctl/output/progress.ts'
@@ -194,5 +195,6 @@ function overwrites(out: string): CliError {
 }
 
 handleOutputErrors()
+disableFastApiCalls()
 if (isWorkerProcess()) serveAsWorker()
 else await buildProgram({ run, sum, compare }).parseAsync().catch(reportFailure)

@@ -4,6 +4,7 @@
  * leaks from earlier runs do not accumulate.
  */
 import { fork, type ChildProcess } from 'node:child_process'
+import { V8_OPTIONS } from '../runner/v8-options.ts'
 import { replayCommand } from './flags.ts'
 import type { Report, RunSummary } from './report.ts'
 
@@ -16,11 +17,6 @@ export interface SeedEnded {
 
 /** Seeds per worker process. High enough to amortize JIT warm-up. */
 const SEEDS_OF_WORKER = 50
-/**
- * A large young generation. Most objects of a run are short-lived, and with less space a fifth of
- * the time goes to garbage collection.
- */
-const YOUNG_SPACE = '--max-semi-space-size=64'
 /**
  * Real time after which a seed counts as hung. Five simulated minutes take about ten seconds on an
  * idle machine.
@@ -90,7 +86,7 @@ class SeedWorker {
   constructor() {
     this.child = fork(process.argv[1]!, process.argv.slice(2), {
       serialization: 'advanced',
-      execArgv: ['--enable-source-maps', YOUNG_SPACE, ...process.execArgv],
+      execArgv: ['--enable-source-maps', ...V8_OPTIONS, ...process.execArgv],
     })
   }
 

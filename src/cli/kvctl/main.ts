@@ -1,5 +1,6 @@
 /** The entry point of kvctl: runs the requested command, prints errors and sets the exit code. */
 import type { Command } from 'commander'
+import { disableFastApiCalls } from '../../base/fast-api-calls.ts'
 import { VERSION } from '../../base/version.ts'
 import { prompt } from './common/prompt.ts'
 import { reportFailure } from './common/failure.ts'
@@ -22,7 +23,10 @@ export async function main(onConnected?: () => void): Promise<void> {
       isColored: process.stdout.isTTY && process.env['NO_COLOR'] === undefined,
       write: standardOutput(),
       ask: prompt,
-      onConnected,
+      onConnected: () => {
+        onConnected?.()
+        disableFastApiCalls()
+      },
     },
     VERSION,
     process.argv.slice(2),

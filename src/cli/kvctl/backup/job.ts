@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { hostname } from 'node:os'
 import { setFlagsFromString } from 'node:v8'
+import { disableFastApiCalls } from '../../../base/fast-api-calls.ts'
 import { withRetries } from '../../../backup/cluster.ts'
 import { BackupError, type BackupErrorKind } from '../../../backup/errors.ts'
 import { EncryptionKey } from '../../../backup/repository/encryption-key.ts'
@@ -73,6 +74,7 @@ export class Job {
     work: (job: Job) => Promise<void>,
   ): Promise<void> {
     setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`)
+    disableFastApiCalls()
     const job = new Job(session, environment)
     process.once('SIGINT', job.stop).once('SIGTERM', job.stop)
     try {
