@@ -36,6 +36,8 @@ const WRITE_BUFFER_BYTES_MAX = 64 * MIB
 const TABLE_INDEX_BYTES_MIN = 32 * MIB
 const TABLE_INDEX_PART = 0.25
 
+const SCAN_FILE_BYTES_MAX = 4096 * MIB
+
 export interface MemoryParts {
   readonly cacheHeads: number
   readonly logCache: number
@@ -59,6 +61,19 @@ export function partsOf(memory: number): MemoryParts {
     tableIndexes: TABLE_INDEX_BYTES_MIN + forIndexes,
     writeBuffer,
   }
+}
+
+export interface ScanCacheLimits {
+  readonly memoryBytes: number
+  readonly diskBytes: number
+  /** The usual number of index rows in a block. */
+  readonly blockRows: number
+}
+
+/** Its memory is taken from what the other shares leave. A block needs far more of the disk. */
+export function scanCacheLimitsOf(memory: number): ScanCacheLimits {
+  const diskBytes = Math.min(memory, SCAN_FILE_BYTES_MAX)
+  return { memoryBytes: Math.floor(diskBytes / 48), diskBytes, blockRows: 64 }
 }
 
 /** A quarter of the memory of this machine (or its control group), within bounds. */

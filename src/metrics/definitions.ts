@@ -313,6 +313,16 @@ const STORAGE = [
     ({ meters }) => meters.scanRowsRead,
   ),
   counter(
+    'ringkv_scan_cache_rows_total',
+    'Index rows that scans in key order, queries and counts have read. A miss needs the storage engine.',
+    by('result', ({ meters }) => meters.scanCacheRows),
+  ),
+  gauge(
+    'ringkv_scan_cache_bytes',
+    'Memory and disk space used by the cache of scanned rows.',
+    by('medium', ({ node }) => node.scanCacheBytes),
+  ),
+  counter(
     'ringkv_engine_stall_seconds_total',
     'Time for which RocksDB has delayed or stopped writes, because flushes or compactions were behind.',
     ({ engine }) => engine.stallSeconds,

@@ -26,6 +26,7 @@ export interface NodeMeasures extends ShardMeasures {
   readonly watchLagSeconds: number
   readonly logBytes: number
   readonly cacheBytes: number
+  readonly scanCacheBytes: { readonly memory: number; readonly disk: number }
   readonly keyIndexRatio: number
   /** Of the indexes of collections: how many are unfinished, and their mean progress. */
   readonly indexesBuilding: number

@@ -63,6 +63,8 @@ export class Meters {
   readonly snapshotBytes = counters(DIRECTIONS)
   /** Index rows, heads and history rows. */
   scanRowsRead = 0
+  /** Index rows that pages have listed from the scan cache, and past it from the engine. */
+  readonly scanCacheRows = counters(['hit', 'miss'])
   readonly transactions = counters(SHARD_COUNTS)
   lockWaits = 0
   expiredReservations = 0

@@ -127,6 +127,23 @@ export interface Engine extends EngineReader {
   close(): Promise<void>
 }
 
+/** An object that passes each call to `engine`, for wrappers to spread. */
+export function delegating(engine: Engine): Engine {
+  return {
+    get: (key) => engine.get(key),
+    multiGet: (keys, maxBytes, needsValue) => engine.multiGet(keys, maxBytes, needsValue),
+    iterate: (range) => engine.iterate(range),
+    snapshot: () => engine.snapshot(),
+    write: (batch) => engine.write(batch),
+    flush: () => engine.flush(),
+    sync: () => engine.sync(),
+    approximateSize: (gte, lt) => engine.approximateSize(gte, lt),
+    compact: (gte, lt, liveShare) => engine.compact(gte, lt, liveShare),
+    property: (name) => engine.property(name),
+    close: () => engine.close(),
+  }
+}
+
 /** The remainder of `range` after a page whose last row is `last`. */
 export function rangeAfter<Range extends ScanRange>(range: Range, last: Row): Range {
   if (range.reverse === true) return { ...range, lt: last.key }

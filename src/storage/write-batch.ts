@@ -21,8 +21,9 @@ const NO_VALUE = Buffer.alloc(0)
 export class WriteBatch {
   /** The first key of each range deletion. */
   readonly deletedRangeStarts: Buffer[] = []
+  /** The key of each operation. */
+  readonly keys: Buffer[] = []
   private readonly kinds: number[] = []
-  private readonly keys: Buffer[] = []
   /** The value of a put, or the end key of a range deletion. */
   private readonly operands: (Buffer | GatherList)[] = []
   private bytes = 0

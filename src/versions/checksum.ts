@@ -34,10 +34,10 @@ export function sumLatin1(state: number, text: string): number {
   return next
 }
 
-/** Updates the state with `bytes[0, end)`. */
-export function sumBytes(state: number, bytes: Uint8Array, end: number): number {
+/** Updates the state with `bytes[start, end)`. */
+export function sumBytes(state: number, bytes: Uint8Array, end: number, start = 0): number {
   let next = state
-  for (let at = 0; at < end; at++) next = TABLE[(next ^ bytes[at]!) & 0xff]! ^ (next >>> 8)
+  for (let at = start; at < end; at++) next = TABLE[(next ^ bytes[at]!) & 0xff]! ^ (next >>> 8)
   return next
 }
 

@@ -185,6 +185,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/server/common/indexes/field-build.test.ts',
   'test/server/common/indexes/field-rows.test.ts',
   'test/server/common/indexes/key-index.test.ts',
+  'test/server/common/scan-cache/repeated-reads.test.ts',
   'test/server/store/replica/read/query-cost.test.ts',
   'test/server/store/maintenance/shard-sizes.test.ts',
   'test/server/store/multiraft/election-throttle.test.ts',

@@ -52,6 +52,12 @@ describe('a simulated cluster', () => {
     assert(Math.min(remedies.split, remedies.spread, remedies.gathered) > 0, shown(remedies))
   })
 
+  it('compares the pages of scan caches with those of the engine', async () => {
+    const workloads = ['ordered', 'collections']
+    const { cachedPages } = await simulateAndAssert({ seed: 4, durationMs: 10_000, workloads })
+    assert(cachedPages > 0)
+  })
+
   it('commits transactions whose large prepares wait for a slow log', async () => {
     const options = { seed: 19, durationMs: 8_000, kinds: [], slowLogMs: SLOW_LOG_MS }
     assert.deepEqual((await simulateAndAssert(options)).recorded.workloads, ['large'])

@@ -23,6 +23,7 @@ import { mayHoldReplicas } from '../../src/placement/state/nodes.ts'
 import { decodeWork } from '../../src/placement/scheduler/placement-work.ts'
 import { changeSettings } from '../../src/server/services/admin/settings.ts'
 import { RELEASE } from '../../src/base/release.ts'
+import { ScanCacheCheck } from '../cluster/rig/checked-scan-cache.ts'
 import { withLargeFrom } from '../cluster/rig/releases.ts'
 import { randomLimits } from '../shard/random-limits.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
@@ -108,6 +109,8 @@ export interface SimulationResult {
   readonly struck: ReadonlyMap<FaultKind, number>
   /** What placement did about CPU load before the faults were healed. */
   readonly remedies: LoadRemedies
+  /** The pages that used a scan cache, and were compared with those of the engine. */
+  readonly cachedPages: number
   readonly requestsCompleted: number
   readonly entriesApplied: number
   readonly description: string
@@ -222,6 +225,7 @@ class Simulation implements World {
     const forSteps = new SeededRandom(~seed >>> 0)
     for (const node of randomSteps ? this.cluster.all : [])
       if ((node.id + (seed >> 2)) % 3 !== 0) node.applyLimits = randomLimits(forSteps.fork())
+    for (const node of this.cluster.all) node.scanCacheCheck = new ScanCacheCheck(forSteps.fork())
     this.clients = new ClientFactory(this.cluster, random.fork())
     this.random = random.fork()
     const names = options.workloads ?? this.setup.workloads
@@ -651,6 +655,7 @@ class Simulation implements World {
       processorMs: (processor.user + processor.system) / 1000,
       struck: this.injector?.counts ?? new Map<FaultKind, number>(),
       remedies: this.remedies.counts,
+      cachedPages: cluster.all.reduce((sum, node) => sum + (node.scanCacheCheck?.pages ?? 0), 0),
       requestsCompleted: trace.countOf('ok'),
       entriesApplied: this.invariants?.appliedCount ?? 0,
       description: [

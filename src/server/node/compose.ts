@@ -10,10 +10,11 @@ import { unreachable } from '../../base/assert.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId, timestamp, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { NodeConfig } from '../../config/config.ts'
+import { scanCacheLimitsOf } from '../../config/memory.ts'
 import { Meters } from '../../metrics/meters.ts'
 import type { NodeHandlers, Transport } from '../../net/peer/transport.ts'
 import { ClusterState } from '../common/cluster/cluster-state.ts'
-import type { NodeEnvironment } from '../common/context/environment.ts'
+import { diskReserveOf, type NodeEnvironment } from '../common/context/environment.ts'
 import { joinedEngine } from '../store/engine/joined-engine.ts'
 import type { NodeContext } from '../common/context/node-context.ts'
 import { NodeLoad } from '../flow/signals/node-load.ts'
@@ -24,6 +25,7 @@ import { APPLY_LIMITS } from '../../shard/evaluation/apply-limits.ts'
 import { limitsWithin } from '../store/multiraft/apply-memory.ts'
 import { createPools, type Pools } from '../flow/memory/pools.ts'
 import { KeyIndex } from '../common/indexes/key-index.ts'
+import { ScanCache } from '../common/scan-cache/scan-cache.ts'
 import { indexBuilds } from '../store/maintenance/index-builds.ts'
 import { Maintenance } from '../store/maintenance/maintenance.ts'
 import { ClusterMembership } from '../control/membership/cluster-membership.ts'
@@ -61,6 +63,7 @@ export class ComposedNode implements Subsystems {
   readonly pools: Pools
   readonly pacer: Pacer
   readonly work: WorkScheduler
+  readonly scanCache: ScanCache
   readonly peers: Peers
   readonly driver: RaftDriver
   readonly latency: LatencyMonitor
@@ -96,7 +99,22 @@ export class ComposedNode implements Subsystems {
       onLag: (lateMs) => this.signals.loop.recordTick(lateMs),
     })
     const { self, cluster, transport, ticker, load, pacer } = this
-    const keyIndex = new KeyIndex(environment.engine, (id) => cluster.rules(id)?.partition)
+    const threads = new EngineThreads(this.work, environment.threads ?? THREADS)
+    const { resources } = environment
+    this.scanCache = new ScanCache({
+      limits: environment.scanCacheLimits ?? scanCacheLimitsOf(config.memory),
+      openFile: environment.openScratchFile,
+      disk: () => ({
+        freeBytes: resources().diskFreeBytes,
+        reserveBytes: diskReserveOf({ config, resources }),
+      }),
+      newSchedule: () => threads.cacheReads(),
+      listed: meters.scanCacheRows,
+      clock,
+      log: environment.log,
+    })
+    const rawEngine = this.scanCache.observe(environment.engine)
+    const keyIndex = new KeyIndex(rawEngine, (id) => cluster.rules(id)?.partition)
     const context: NodeContext = {
       ...environment,
       self,
@@ -108,7 +126,8 @@ export class ComposedNode implements Subsystems {
       load,
       pacer,
       keyIndex,
-      ...enginesOf(environment, keyIndex, this.work, pacer),
+      scanCache: this.scanCache,
+      ...enginesOf(rawEngine, keyIndex, threads, pacer),
       work: this.work,
       meters,
       pools: this.pools,
@@ -248,9 +267,9 @@ export class ComposedNode implements Subsystems {
 
 /** The node's views of its engine, which share one thread pool and one pacer. */
 function enginesOf(
-  { engine: rawEngine, threads: poolSize = THREADS }: NodeEnvironment,
+  rawEngine: Engine,
   keyIndex: KeyIndex,
-  work: WorkScheduler,
+  threads: EngineThreads,
   pacer: Pacer,
 ): Pick<NodeContext, 'rawEngine' | 'rawBackgroundEngine' | 'engine' | 'engines'> {
   const compact: Engine['compact'] = (...range) =>
@@ -260,7 +279,6 @@ function enginesOf(
     write: (batch) => keyIndex.write(batch),
     compact,
   }
-  const threads = new EngineThreads(work, poolSize)
   const rawBackgroundEngine = { ...threads.scheduled(rawEngine).background, compact }
   return { rawEngine, rawBackgroundEngine, engine, engines: threads.scheduled(engine) }
 }

@@ -72,6 +72,7 @@ export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<N
     gcLagSeconds: node.maintenance.gc.lag.ms / 1000,
     logBytes: context.raftLog.totalBytes,
     cacheBytes: store.cacheBytes,
+    scanCacheBytes: { memory: context.scanCache.memoryBytes, disk: context.scanCache.diskBytes },
     keyIndexRatio: node.maintenance.index.progress,
     ...buildMeasures(indexBuilds(view, node.maintenance.index)),
     indexRowsWritten: context.keyIndex.fields.writtenRows,

@@ -101,6 +101,7 @@ export class Node extends ComposedNode {
     this.peers.stop()
     await this.driver.stop()
     this.requests.stop()
+    await this.scanCache.stop()
   }
 
   /** Closes the connections to all peers. */
@@ -128,6 +129,7 @@ export class Node extends ComposedNode {
   /** Limits the caches to `share` (0 to 1) of their configured sizes, under memory pressure. */
   limitCachesTo(share: number): void {
     this.store.limitCachesTo(share)
+    this.scanCache.limitTo(share)
     this.environment.raftLog.limitCacheTo(share)
   }
 
@@ -152,6 +154,7 @@ export class Node extends ComposedNode {
     this.maintenance.indexLag.update()
     this.fitness.update()
     this.store.trimCaches()
+    this.scanCache.poll()
   }
 
   private everySecond(): void {

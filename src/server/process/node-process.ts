@@ -13,6 +13,7 @@ import {
   type ServerInterceptor,
   type ServerOptions,
 } from '@grpc/grpc-js'
+import { openScratchFile } from '../common/scan-cache/scratch-ring.ts'
 import { messageOf } from '../../base/message-of.ts'
 import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
 import { realClock } from '../../base/real-time.ts'
@@ -298,6 +299,7 @@ async function createAndStartNode(
     ...systemEnvironment(config, bootId, { server, security }, netLog),
     engine: directory.engine,
     raftLog: directory.raftLog,
+    openScratchFile: () => openScratchFile(fileSystem, config.data),
     logAllowance: plan.logAllowance,
     identity: directory.directoryId,
     bootCounter: directory.bootCounter,

@@ -86,7 +86,10 @@ export interface OrderedRead {
    * token and that is cheaper. For a scan: read their keys if there is no key index.
    */
   readonly mayWalk?: boolean | undefined
-  /** With `mayWalk` and one token: the reply may give the number of rows in place of them. */
+  /**
+   * For a query with `mayWalk` and one token: the reply may give the number of rows in place of them.
+   * For a scan: its rows may have nothing but their keys.
+   */
   readonly isCount?: boolean | undefined
 }
 

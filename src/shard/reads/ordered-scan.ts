@@ -1,27 +1,22 @@
 /**
  * A node's part of a scan in key order: one page from all the replicas that it serves the scan
  * from. One iterator reads the key index, which all of them share, and the heads of its candidates
- * come from the head cache, or are fetched by key.
+ * come from the scan cache or the head cache, or are fetched by key.
  *
  * The page states the key up to which it is complete. It ends when it is full or has used up its
  * work budget, so it may have no rows. Queries use the same loop (query-page.ts).
  */
 import type { Key, Position } from '../../base/ids.ts'
-import { reachedEnd } from '../../storage/engine.ts'
 import { insideRange } from '../../txn/locks.ts'
 import type { TokenRange } from '../descriptor.ts'
 import type { OrderedRead, ReadRow } from '../messages/request.ts'
-import {
-  decodeIndexRow,
-  indexBounds,
-  INDEX_ROWS_PER_TRIP,
-  type IndexRow,
-} from '../rows/index-rows.ts'
+import { indexBounds, INDEX_ROWS_PER_TRIP } from '../rows/index-rows.ts'
 import type { KeyBounds } from '../rows/keys.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import { firstOverlapping, intersectRanges } from '../token-ranges.ts'
 import { isListedSince } from './change-lists.ts'
 import { freezeHeads } from './dirty-heads.ts'
+import type { IndexCache, ListedRow, ListIndex } from './index-listing.ts'
 import {
   GROWTH,
   overlay,
@@ -127,17 +122,28 @@ export class Owners {
     const source = this.sourceOf(token)
     return source && { token, key, source, position }
   }
+
+  /** The same with what the scan cache has or wants of its head. */
+  listedCandidate(listed: ListedRow, position?: Key): Candidate | ScanHead | undefined {
+    const { token, key, head } = listed
+    const source = this.sourceOf(token)
+    if (source?.segment !== listed.segment || !('fetched' in listed))
+      return source && { token, key, source, position }
+    if (head === undefined) return { token, key, source, position, listed }
+    return { token, key, source, head, past: undefined, position, listed }
+  }
 }
 
 /** The part of an index that a page reads. In the key index, the position of a row is its key. */
-interface IndexRange {
+interface IndexPart {
+  readonly list: ListIndex
   readonly start: string
   readonly end: string
   readonly boundsOf: (start: string, end: string) => KeyBounds
   /** The start of the positions that follow this one. */
   readonly after: (position: Key) => string
   /** @param hasMore whether more rows may follow these */
-  readonly candidatesOf: (rows: IndexRow[], hasMore: boolean) => Listed | EngineReads<Listed>
+  readonly candidatesOf: (rows: ListedRow[], hasMore: boolean) => Listed | EngineReads<Listed>
 }
 
 /** What one read of an index has found. */
@@ -151,19 +157,23 @@ export function orderedPage(
   read: OrderedRead,
   shards: readonly FrozenShard[],
   rowsPerCandidate: number,
+  cache: IndexCache,
 ): EngineReads<OrderedPage> {
   const owners = new Owners(shards)
   const frozen = shards.flatMap(({ heads }) => heads)
-  return indexPage(read, frozen, rowsPerCandidate, new PageRows(read, read.at), {
-    start: read.start,
-    end: read.end,
-    boundsOf: (start, end) => indexBounds(read.keyspace, start as Key, end as Key),
-    after: (key) => `${key}\0`,
-    candidatesOf: (rows, hasMore) => ({
-      candidates: rows.flatMap((row) => owners.candidate(row) ?? []),
-      last: hasMore ? rows.at(-1)!.key : undefined,
+  return cache.page((list) =>
+    indexPage(read, frozen, rowsPerCandidate, new PageRows(read, read.at), {
+      list,
+      start: read.start,
+      end: read.end,
+      boundsOf: (start, end) => indexBounds(read.keyspace, start as Key, end as Key),
+      after: (key) => `${key}\0`,
+      candidatesOf: (rows, hasMore) => ({
+        candidates: rows.map((row) => owners.listedCandidate(row)).filter((it) => it !== undefined),
+        last: hasMore ? rows.at(-1)!.key : undefined,
+      }),
     }),
-  })
+  )
 }
 
 /**
@@ -177,7 +187,7 @@ export function* indexPage(
   unlisted: readonly Candidate[],
   rowsPerCandidate: number | 'unknown',
   page: PageRows,
-  index: IndexRange,
+  index: IndexPart,
 ): EngineReads<OrderedPage> {
   const { reverse } = read
   const order = orderOf(read)
@@ -199,8 +209,8 @@ export function* indexPage(
       maxBytes: INDEX_BYTES,
       rowsPerTrip: INDEX_ROWS_PER_TRIP,
     }
-    const stored = (yield [range])[0]!
-    const found = index.candidatesOf(stored.map(decodeIndexRow), !reachedEnd(range, stored))
+    const { rows, hasMore } = yield* index.list(range)
+    const found = index.candidatesOf(rows, hasMore)
     const { candidates, last: completeTo } = 'next' in found ? yield* found : found
     const passed = last
     last = completeTo

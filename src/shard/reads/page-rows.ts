@@ -8,23 +8,33 @@
  */
 import type { Key, KeyspaceId, Position, Segment, Timestamp } from '../../base/ids.ts'
 import { rowBytes, type NeedsValue, type Row, type ScanRange } from '../../storage/engine.ts'
-import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
+import {
+  isSimple,
+  timestampOf,
+  unpackVersion,
+  type PackedVersion,
+} from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { ReadRow } from '../messages/request.ts'
 import { type HistoryVersion } from '../rows/history-rows.ts'
 import { headKey } from '../rows/keys.ts'
-import { lacksOutline } from '../rows/large-rows.ts'
+import { hasOutline, lacksOutline } from '../rows/large-rows.ts'
 import { decodeHeadOrOutline } from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
 import { versionAt, type ShardState } from '../state/shard-state.ts'
+import { CACHED_HEAD_BYTES_MAX, type ListedRow } from './index-listing.ts'
 import { lookedUp, lookupRange, needsLookup } from './past-lookup.ts'
-import { readRowOf } from './read-rows.ts'
+import { keyRowOf, readRowOf } from './read-rows.ts'
 import { pastVersionAt } from './reads.ts'
 
-/** Ranges to iterate, or keys to get. Keys beyond `maxBytes` of values may be left out. */
+/**
+ * Ranges to iterate, a read of the scan cache to wait for, or keys to get. Keys beyond `maxBytes` of
+ * values may be left out.
+ */
 export type EngineRequest =
   | readonly ScanRange[]
+  | Promise<void>
   | {
       readonly keys: readonly Buffer[]
       readonly maxBytes: number
@@ -55,6 +65,8 @@ export interface Candidate extends Position {
   readonly source: HeadSource
   /** Its position in the field index that names it. */
   readonly position?: Key | undefined
+  /** The index row that names it, if the scan cache has or wants its head. */
+  readonly listed?: ListedRow | undefined
 }
 
 export interface ScanHead extends Candidate {
@@ -71,6 +83,8 @@ interface PageLimits {
   readonly limit: number
   readonly maxBytes: number
   readonly keysOnly: boolean
+  /** The rows need nothing but their keys. */
+  readonly isCount?: boolean | undefined
 }
 
 /** Engine bytes that a page may read beyond its byte limit, for the overhead of rows. */
@@ -112,7 +126,7 @@ export function sourceOf(state: ShardState, keyspace: KeyspaceId): HeadSource {
  * only by versions above T, so a head at or below T is the snapshot's too.
  */
 export function withCachedHead(candidate: Candidate, at: Timestamp): Candidate | ScanHead {
-  if (isFrozen(candidate)) return candidate
+  if (isFrozen(candidate) || candidate.listed !== undefined) return candidate
   const { token, key, source, position } = candidate
   const head = source.cachedHead(key)
   if (head === undefined || timestampOf(head) > at) return candidate
@@ -140,6 +154,7 @@ export class PageRows {
   private readonly accepts: ((head: ScanHead, live: Version) => boolean) | undefined
   /** Whether the outline of a version is enough. */
   private readonly omitsValues: boolean
+  private readonly countsKeys: boolean
   private readonly read: PageLimits
   private readonly at: Timestamp
   private bytes = 0
@@ -159,6 +174,7 @@ export class PageRows {
   constructor(read: PageLimits, at: Timestamp, accepts?: PageRows['accepts']) {
     this.accepts = accepts
     this.omitsValues = read.keysOnly && accepts === undefined
+    this.countsKeys = this.omitsValues && read.isCount === true
     this.read = read
     this.at = at
     this.lookupsLeft = Math.max(read.limit, LOOKUPS)
@@ -175,6 +191,12 @@ export class PageRows {
     let history: Row[][] = []
     for (const [index, head] of heads.entries()) {
       if (this.isFull) return false
+      if (this.countsKeys && isSimple(head.head) && timestampOf(head.head) <= this.at) {
+        this.last = head
+        this.bytes += head.key.length + ROW_BYTES
+        this.rows.push(keyRowOf(head.key))
+        continue
+      }
       let version = this.versionOf(head)
       if (version === 'in-engine') {
         if (history.length === 0) {
@@ -254,8 +276,10 @@ export class PageRows {
       const [row] = found[next++]!
       if (row === undefined) continue
       bytes += row.value.length
-      const { token, key, source, position } = candidate
+      const { token, key, source, position, listed } = candidate
       const head = this.decode(row, source)
+      if (listed && row.value.length <= CACHED_HEAD_BYTES_MAX && !hasOutline(row.value))
+        listed.fetched = row.value
       heads.push({ token, key, source, head, past: undefined, position })
     }
     this.fetchBytesLeft -= bytes

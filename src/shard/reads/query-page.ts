@@ -26,6 +26,7 @@ import { timestampOf } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { TokenRange } from '../descriptor.ts'
+import { SORTED_BYTES } from '../../versions/indexes/field-values.ts'
 import { positionOf, QueryFilter, successorOf } from '../../versions/indexes/index-query.ts'
 import { bucketOf, OVERFLOW } from '../../versions/indexes/overflow-rows.ts'
 import type { FieldIndexWriter } from '../rows/index-writer.ts'
@@ -40,6 +41,7 @@ import {
   type IndexTable,
 } from '../rows/index-rows.ts'
 import { decodeHeadKey, garbageKey, partitionBounds, type KeyBounds } from '../rows/keys.ts'
+import { decodeHead } from '../rows/rows.ts'
 import { decodeGarbageList, listsHeads } from '../state/garbage-lists.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import { tokenCount } from '../token-ranges.ts'
@@ -47,6 +49,13 @@ import { resolvedOf } from './changes.ts'
 import { CountedMatches } from './counted-matches.ts'
 import { FirstMatches } from './first-matches.ts'
 import { raceWithWalk, walkHeads } from './head-walk.ts'
+import {
+  NO_CACHE,
+  type IndexCache,
+  type IsHeadOf,
+  type ListedRow,
+  type ListIndex,
+} from './index-listing.ts'
 import type { KnownPositions } from './known-positions.ts'
 import {
   freezeShard,
@@ -197,10 +206,11 @@ export class QueryPlan {
   *page(
     rowsPerCandidate: number,
     hasRowsAtT: boolean,
+    cache: IndexCache,
     rule?: PartitionRule,
   ): EngineReads<OrderedPage> {
     const hasIndex = this.index !== undefined && hasRowsAtT && !this.lacksChanges
-    if (hasIndex && !this.isOfPartition) return yield* this.pageByIndex(rowsPerCandidate)
+    if (hasIndex && !this.isOfPartition) return yield* this.pageByIndex(rowsPerCandidate, cache)
     const counted =
       this.read.isCount === true && rule !== undefined
         ? new CountedMatches(this.read, rule)
@@ -211,7 +221,7 @@ export class QueryPlan {
     const walk = this.placeAll(found)
     if (!hasIndex) yield* walk
     const page = hasIndex
-      ? yield* raceWithWalk(this.pageByIndex('unknown'), walk, isFinal)
+      ? yield* raceWithWalk(this.pageByIndex('unknown', NO_CACHE), walk, isFinal)
       : undefined
     if (page === undefined)
       return (counted && (yield* this.countOf(counted))) ?? (yield* this.pageOf(found.all()))
@@ -237,7 +247,10 @@ export class QueryPlan {
     )
   }
 
-  private *pageByIndex(rowsPerCandidate: number | 'unknown'): EngineReads<OrderedPage> {
+  private *pageByIndex(
+    rowsPerCandidate: number | 'unknown',
+    cache: IndexCache,
+  ): EngineReads<OrderedPage> {
     const { read, filter, dirty } = this
     const { table, mayOverflow } = this.index!
     const owners = new Owners(this.shards)
@@ -260,27 +273,32 @@ export class QueryPlan {
         stored(rows.map(decodeIndexRow).filter(mayMatch)),
       )
     }
-    return yield* indexPage(read, this.known(), rowsPerCandidate, this.newPage(), {
-      start: filter.rowStart,
-      end: filter.rowEnd,
-      boundsOf: (start, end) => table.between(read.keyspace, start, end),
-      after: successorOf,
-      candidatesOf: (rows, hasMore) => this.candidatesOf(owners, rows, hasMore),
-    })
+    const isHeadOf: IsHeadOf = ({ key, fields }, head) =>
+      this.index!.fieldsOf(key, decodeHead(head, '')).rows.includes(fields)
+    const pageFrom = (list: ListIndex): EngineReads<OrderedPage> =>
+      indexPage(read, this.known(), rowsPerCandidate, this.newPage(), {
+        list,
+        start: filter.rowStart,
+        end: filter.rowEnd,
+        boundsOf: (start, end) => table.between(read.keyspace, start, end),
+        after: successorOf,
+        candidatesOf: (rows, hasMore) => this.candidatesOf(owners, rows, hasMore),
+      })
+    return yield* cache.page(pageFrom, isHeadOf)
   }
 
-  private *candidatesOf(owners: Owners, rows: IndexRow[], hasMore: boolean): EngineReads<Listed> {
+  private *candidatesOf(owners: Owners, rows: ListedRow[], hasMore: boolean): EngineReads<Listed> {
     const { read, dirty } = this
     const { layout } = this.filter
     const positionOfRow = ({ fields, key }: IndexRow): Key =>
       (layout.truncatedPartOf(fields) as Key | undefined) ?? positionOf(fields, key)
     const isTruncated = ({ fields }: IndexRow): boolean =>
       layout.truncatedPartOf(fields) !== undefined
-    const owned = (some: readonly IndexRow[]): Candidate[] =>
-      some.flatMap((row) => {
-        if (!this.isLive(row) || dirty.has(row.key)) return []
-        return owners.candidate(row, positionOfRow(row)) ?? []
-      })
+    const owned = (some: readonly ListedRow[]): Candidate[] =>
+      some
+        .filter((row) => this.isLive(row) && (dirty.size === 0 || !dirty.has(row.key)))
+        .map((row) => owners.listedCandidate(row, positionOfRow(row)))
+        .filter((candidate) => candidate !== undefined)
     // The next read starts after the last position, which may have more rows: those of other
     // documents if it is truncated, and a live one if this one is left over from an earlier head.
     const end = hasMore ? rows.at(-1)! : undefined
@@ -345,8 +363,8 @@ export class QueryPlan {
 
   private newPage(): PageRows {
     const { read, filter } = this
-    const isAtPosition = ({ key, position }: ScanHead, { value }: Version): boolean =>
-      filter.positionOf(key, value) === position
+    const isAtPosition = (head: ScanHead, { value }: Version): boolean =>
+      isShownByRow(head, read.at) || filter.positionOf(head.key, value) === head.position
     return new PageRows(read, read.at, isAtPosition)
   }
 
@@ -419,6 +437,13 @@ export class QueryPlan {
     const frozen = this.dirty.get(key)
     return frozen ? placedAt(frozen, position) : { token, key, source, position }
   }
+}
+
+/** A cached head has the fields of its row. If those are whole, its document need not be parsed. */
+function isShownByRow({ head, listed }: ScanHead, at: Timestamp): boolean {
+  return (
+    listed?.head !== undefined && listed.fields.length < SORTED_BYTES && timestampOf(head) <= at
+  )
 }
 
 function placedAt({ token, key, source, head, past }: ScanHead, position: Key): ScanHead {

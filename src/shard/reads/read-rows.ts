@@ -13,19 +13,14 @@ export function readRowOf(
   version: Version | undefined,
   incarnation: string,
 ): ReadRow {
-  if (version === undefined) {
-    return {
-      key,
-      timestamp: NEVER,
-      value: undefined,
-      expiry: NEVER,
-      author: '',
-      context: NO_CONTEXT,
-    }
-  }
+  if (version === undefined) return keyRowOf(key)
   const { timestamp: at, clock, value, expiry, author, editedSince, prunedDot } = version
   const context = encodeContext(keyspace, key, { incarnation, timestamp: at, clock })
   const row = { key, timestamp: at, value, expiry, author, context }
   const dated = editedSince === undefined ? row : { ...row, editedSince }
   return prunedDot === undefined ? dated : { ...dated, prunedDot }
+}
+
+export function keyRowOf(key: Key): ReadRow {
+  return { key, timestamp: NEVER, value: undefined, expiry: NEVER, author: '', context: NO_CONTEXT }
 }

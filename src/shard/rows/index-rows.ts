@@ -134,6 +134,14 @@ export function indexRowOfHead(headKey: Buffer): IndexRow {
   return { segment, keyspace, token: keyToken, key, fields: '', expiry: NO_EXPIRY }
 }
 
+export function isIndexKey(bytes: Buffer): boolean {
+  return bytes[0] === KEY_TABLE || bytes[0] === FIELD_TABLE
+}
+
+export function keyspaceOfIndexKey(bytes: Buffer): KeyspaceId {
+  return bytes.readUInt32BE(bytes[0] === KEY_TABLE ? 1 : 5) as KeyspaceId
+}
+
 /** @throws MalformedBytes if this is not an index row */
 export function decodeIndexRow({ key: bytes, value }: Row): IndexRow {
   const reader = new ByteReader(bytes)

@@ -54,6 +54,8 @@ export interface KeyBounds {
 /** Offset and size of the segment in a key. The receiver of a snapshot replaces these bytes. */
 export const SEGMENT_OFFSET = 1
 export const SEGMENT_BYTES = 4
+/** Offset of the user's key in the key of a head, after the keyspace and the token. */
+export const HEAD_KEY_OFFSET = SEGMENT_OFFSET + SEGMENT_BYTES + 8
 const MAX_SAFE = Number.MAX_SAFE_INTEGER
 const TIMESTAMP_BYTES = 8
 
@@ -70,6 +72,10 @@ export function headKey(
 
 export function isHeadKey(bytes: Buffer): boolean {
   return bytes[0] === TABLE.heads
+}
+
+export function keyspaceOfHeadKey(bytes: Buffer): KeyspaceId {
+  return bytes.readUInt32BE(SEGMENT_OFFSET + SEGMENT_BYTES) as KeyspaceId
 }
 
 export interface HeadPosition {

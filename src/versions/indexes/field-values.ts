@@ -13,7 +13,7 @@ import { escapeBytes, escapeKey } from '../../base/escape-key.ts'
 import { endOfValue } from './document-fields.ts'
 
 /** Objects, and strings outside a `string` field, sort by this many bytes. */
-const SORTED_BYTES = 256
+export const SORTED_BYTES = 256
 
 const TAG = {
   null: '\x01',

@@ -16,6 +16,7 @@ import type { SeededRandom } from '../../../src/base/random.ts'
 import { tokenOf } from '../../../src/model/token.ts'
 import type { Config } from '../../../src/config/config.ts'
 import type { CpuLoad } from '../../../src/placement/scheduler/cpu-load.ts'
+import { openScratchFile } from '../../../src/server/common/scan-cache/scratch-ring.ts'
 import { joinCluster } from '../../../src/server/control/membership/join.ts'
 import {
   recoverPlacementIn,
@@ -36,6 +37,7 @@ import { MemoryStore } from '../../storage/memory/memory-engine.ts'
 import { MemoryDisk, type DiskOperation } from '../../storage/memory/memory-files.ts'
 import type { ApplyLimits } from '../../../src/shard/evaluation/apply-limits.ts'
 import { RaftLog } from '../../../src/storage/raft-log.ts'
+import type { ScanCacheCheck } from './checked-scan-cache.ts'
 import { CPU_CAPACITY, RigCpu } from './rig-cpu.ts'
 import type { RigNetwork } from './rig-network.ts'
 import { NodeTime, type RigTime } from './rig-time.ts'
@@ -91,6 +93,8 @@ export class RigNode {
   listen: (() => Promise<() => void>) | undefined
   /** The limits of apply for the next boot. */
   applyLimits: ApplyLimits | undefined
+  /** For the next boot. */
+  scanCacheCheck: ScanCacheCheck | undefined
   /** Configuration for the next boot. */
   config: Config
   /** Release for the next boot. */
@@ -159,6 +163,7 @@ export class RigNode {
       log: () => undefined,
     })
     this.id = nodeId(config.nodeId)
+    const [fileSystem, { scanCacheCheck }] = [this.disk.mount(), this]
     const node = new Node(config, {
       clock: time,
       scheduler: time,
@@ -166,6 +171,11 @@ export class RigNode {
       engine: directory.engine,
       raftLog: directory.raftLog,
       applyLimits: this.applyLimits,
+      openScratchFile: async () => {
+        const file = await openScratchFile(fileSystem, config.data)
+        return scanCacheCheck?.faulty(file) ?? file
+      },
+      scanCacheLimits: scanCacheCheck?.limits,
       connect: (handlers, clockReading) =>
         this.network.connect(this.id, this.address, time, handlers, clockReading),
       bootId,
@@ -190,6 +200,7 @@ export class RigNode {
       },
       fatal: (error) => this.fatal(error, time),
     })
+    scanCacheCheck?.watch(node.scanCache)
     this.boot = { node, directory, cpu: new RigCpu(node, this.rigTime.nowMs) }
     await node.start()
   }

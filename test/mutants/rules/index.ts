@@ -45,6 +45,7 @@ import { REFUSALS } from './refusals.ts'
 import { READ_INTERVALS } from './read-intervals.ts'
 import { RESERVATIONS_GROUP } from './reservations.ts'
 import { ROLLING_GROUP } from './rolling.ts'
+import { SCAN_CACHE } from './scan-cache.ts'
 import { SCANS } from './scans.ts'
 import { SPLITS } from './splits.ts'
 import { OFFLINE } from './offline.ts'
@@ -89,6 +90,7 @@ export const GROUPS: readonly MutantGroup[] = [
   DEFINITIONS,
   SCANS,
   KEY_INDEX,
+  SCAN_CACHE,
   QUERIES,
   LIVE_QUERIES,
   LONG_QUERIES,

@@ -8,12 +8,14 @@ import type { Contacts } from '../../../base/contacts.ts'
 import type { Timestamp } from '../../../base/ids.ts'
 import type { ClusterVersion, Release } from '../../../base/release.ts'
 import type { SeededRandom } from '../../../base/random.ts'
+import type { ScanCacheLimits } from '../../../config/memory.ts'
 import type { AlarmKind } from '../../../net/peer/check-codec.ts'
 import type { NodeHandlers, Transport } from '../../../net/peer/transport.ts'
 import type { CpuLoad } from '../../../placement/scheduler/cpu-load.ts'
 import type { Secrets } from '../../../security/secrets.ts'
 import type { ApplyLimits } from '../../../shard/evaluation/apply-limits.ts'
 import type { Engine } from '../../../storage/engine.ts'
+import type { File } from '../../../storage/file-system.ts'
 import type { RaftLog } from '../../../storage/raft-log.ts'
 import type { NodeLog } from '../../../base/node-log.ts'
 import type { Certificates } from './certificates.ts'
@@ -62,6 +64,10 @@ export interface NodeEnvironment {
   readonly logAllowance?: number
   /** How apply is divided into steps. Default: `APPLY_LIMITS`. */
   readonly applyLimits?: ApplyLimits | undefined
+  /** Opens a new file without a name in the data directory, for the scan cache. */
+  readonly openScratchFile: () => Promise<File>
+  /** Default: those that follow from `memory`. */
+  readonly scanCacheLimits?: ScanCacheLimits | undefined
   /**
    * Creates the transport to the other nodes. It must not call `handlers` or `clockReading` before
    * the node is constructed. Every outgoing frame carries a `clockReading`.

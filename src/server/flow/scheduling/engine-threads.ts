@@ -4,6 +4,7 @@
  */
 import { currentScope } from '../../../flow/request-scope.ts'
 import {
+  delegating,
   KEYS_PER_READ_BATCH,
   rowBytes,
   type Engine,
@@ -11,13 +12,19 @@ import {
   type Row,
 } from '../../../storage/engine.ts'
 import { FairQueue } from '../../../flow/fair-queue.ts'
-import { BYTE_COST, REQUEST_COST, ROW_COST } from './work-costs.ts'
+import { BYTE_COST, CACHED_ROW_COST, REQUEST_COST, ROW_COST } from './work-costs.ts'
 import type { WorkScheduler } from './work-scheduler.ts'
 
 type ReadClass = 'read' | 'page' | 'background'
 
 /** The same engine, with its reads scheduled in each class. Its other calls are unchanged. */
 export type ScheduledEngines = Readonly<Record<ReadClass, Engine>>
+
+/** Runs a read of the scan cache's file, which returns so many rows and bytes. */
+export type CacheReads = <Result>(
+  read: () => Promise<Result>,
+  size: { readonly rows: number; readonly bytes: number },
+) => Promise<Result>
 
 /** The jobs that a class may run at once without writes. They reach the threads in batches. */
 const JOBS_MAX = 128
@@ -74,8 +81,8 @@ class Threads {
   }
 }
 
-class ScheduledReader implements EngineReader {
-  private readonly reader: EngineReader
+/** The reads of one caller. */
+class ScheduledCalls {
   private readonly threads: Threads
   private readonly connection = currentScope()?.peer
   /** The job that further calls join, until the caller yields. */
@@ -83,18 +90,19 @@ class ScheduledReader implements EngineReader {
   private open = 0
   private whenIdle: (() => void)[] = []
 
-  constructor(reader: EngineReader, threads: Threads) {
-    this.reader = reader
+  constructor(threads: Threads) {
     this.threads = threads
   }
 
-  readonly get: EngineReader['get'] = async (key) => (await this.multiGet([key]))[0]
-
-  readonly multiGet: EngineReader['multiGet'] = (keys, maxBytes, needsValue) =>
-    this.call(keys.length, () => this.reader.multiGet(keys, maxBytes, needsValue), costOfValues)
-
-  readonly iterate: EngineReader['iterate'] = (range) =>
-    this.call(1, () => this.reader.iterate(range), costOfRows)
+  readerOf(reader: EngineReader): EngineReader {
+    const multiGet: EngineReader['multiGet'] = (keys, maxBytes, needsValue) =>
+      this.call(keys.length, () => reader.multiGet(keys, maxBytes, needsValue), costOfValues)
+    return {
+      get: async (key) => (await multiGet([key]))[0],
+      multiGet,
+      iterate: (range) => this.call(1, () => reader.iterate(range), costOfRows),
+    }
+  }
 
   /** Resolves when every call so far has its result. */
   idle(): Promise<void> {
@@ -102,7 +110,7 @@ class ScheduledReader implements EngineReader {
   }
 
   /** The result of a point read is not delayed, because its admission has paid for it. */
-  private call<Result>(
+  call<Result>(
     keys: number,
     read: () => Promise<Result>,
     costOf: (result: Result) => number,
@@ -177,25 +185,23 @@ export class EngineThreads {
     return { read: of('read'), page: of('page'), background: of('background') }
   }
 
+  /** Schedules the reads of one page from the scan cache. */
+  cacheReads(): CacheReads {
+    const calls = new ScheduledCalls(this.threads.page)
+    return (read, { rows, bytes }) =>
+      calls.call(1, read, () => REQUEST_COST + rows * CACHED_ROW_COST + bytes * BYTE_COST)
+  }
+
   private engineOf(engine: Engine, threads: Threads): Engine {
-    const { get, multiGet, iterate } = new ScheduledReader(engine, threads)
     return {
-      get,
-      multiGet,
-      iterate,
+      ...delegating(engine),
+      ...new ScheduledCalls(threads).readerOf(engine),
       snapshot() {
         const frozen = engine.snapshot()
-        const reader = new ScheduledReader(frozen, threads)
-        const close = (): Promise<void> => reader.idle().then(() => frozen.close())
-        return { get: reader.get, multiGet: reader.multiGet, iterate: reader.iterate, close }
+        const calls = new ScheduledCalls(threads)
+        const { get, multiGet, iterate } = calls.readerOf(frozen)
+        return { get, multiGet, iterate, close: () => calls.idle().then(() => frozen.close()) }
       },
-      write: (batch) => engine.write(batch),
-      flush: () => engine.flush(),
-      sync: () => engine.sync(),
-      approximateSize: (gte, lt) => engine.approximateSize(gte, lt),
-      compact: (gte, lt, liveShare) => engine.compact(gte, lt, liveShare),
-      property: (name) => engine.property(name),
-      close: () => engine.close(),
     }
   }
 }

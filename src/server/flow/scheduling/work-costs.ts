@@ -9,6 +9,8 @@ export const REQUEST_COST = 32
 export const ELEMENT_COST = 0.5
 /** A row that the engine has returned. */
 export const ROW_COST = 5
+/** A row of the scan cache, with its head. */
+export const CACHED_ROW_COST = 2
 /** Copying a byte into or out of a message. */
 export const BYTE_COST = 1 / 2048
 /** Parsing or printing a byte of JSON. */

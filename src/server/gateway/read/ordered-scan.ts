@@ -90,7 +90,9 @@ export function countOrdered(reads: PageReads, count: Count): void {
   readRounds(reads, {
     held: [],
     // A count up to one page gains nothing from a complete walk.
-    isCount: page.mayWalk === true && page.token !== undefined && count.limit > page.limit,
+    isCount:
+      page.query === undefined ||
+      (page.mayWalk === true && page.token !== undefined && count.limit > page.limit),
     newMerge: () => new OrderedMerge(false, Math.min(page.limit, progress.left), PAGE_BYTES),
     take: (merge) => progress.add(merge.rows.length + merge.omitted, merge.completeTo),
   })

@@ -15,6 +15,7 @@ import { isDelta, rebuiltBytes } from '../../../shard/rows/delta-rows.ts'
 import { isHistoryKey } from '../../../shard/rows/keys.ts'
 import { joined, targetBytes, targetOf } from '../../../shard/rows/large-rows.ts'
 import {
+  delegating,
   rangeAfter,
   rowBytes,
   type Engine,
@@ -38,17 +39,7 @@ export function joinedEngine(engine: Engine): Engine {
     const frozen = snapshot()
     return read(frozen).finally(() => frozen.close())
   }
-  return {
-    ...joinedReader(engine, retryInSnapshot),
-    snapshot,
-    write: (batch) => engine.write(batch),
-    flush: () => engine.flush(),
-    sync: () => engine.sync(),
-    approximateSize: (gte, lt) => engine.approximateSize(gte, lt),
-    compact: (gte, lt, liveShare) => engine.compact(gte, lt, liveShare),
-    property: (name) => engine.property(name),
-    close: () => engine.close(),
-  }
+  return { ...delegating(engine), ...joinedReader(engine, retryInSnapshot), snapshot }
 }
 
 /** @param retryInSnapshot undefined if the reader already is a snapshot */

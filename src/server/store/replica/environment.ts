@@ -41,6 +41,7 @@ export interface ReplicaEnvironment extends Pick<
 > {
   /** Its reads are scheduled as pages. */
   readonly engine: NodeContext['engine']
+  readonly scanCache: Pick<NodeContext['scanCache'], 'open'>
   readonly transport: Pick<Transport, 'sendStoredHeads'>
   readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>

@@ -186,6 +186,7 @@ export class TestReplicaContext implements ReplicaContext {
       engine: this.engine,
       engines: { read: this.engine, page: this.engine, background: this.engine },
       keyIndex: new KeyIndex(this.engine, () => undefined),
+      scanCache: { open: () => undefined },
       clock: this.clock,
       monotonic: this.time,
       scheduler: this.time,

@@ -13,6 +13,7 @@
 import type { ShardId } from '../../../../base/ids.ts'
 import { currentScope, runInScope } from '../../../../flow/request-scope.ts'
 import type { OrderedRead } from '../../../../shard/messages/request.ts'
+import { NO_CACHE } from '../../../../shard/reads/index-listing.ts'
 import { KEY_WALK_BYTES, walkedPage } from '../../../../shard/reads/key-walk.ts'
 import { orderedPage, type OrderedPage } from '../../../../shard/reads/ordered-scan.ts'
 import type { EngineReads } from '../../../../shard/reads/page-rows.ts'
@@ -105,14 +106,17 @@ export function serveOrdered(
     }
     const stored = tokenCount([...local.replicas()].map(({ descriptor }) => descriptor.range))
     const rowsPerCandidate = stored / tokenCount(covered)
+    const cached = readsRows ? environment.scanCache.open(keyspace) : undefined
+    const cache = cached ?? NO_CACHE
     let reads: EngineReads<OrderedPage | undefined> | undefined
     if (plan === undefined) {
-      if (keyIndex.serves(keyspace)) reads = orderedPage(read, shards, rowsPerCandidate)
+      if (keyIndex.serves(keyspace)) reads = orderedPage(read, shards, rowsPerCandidate, cache)
       else if (readsRows) reads = walkedPage(read, shards)
     } else if (complete !== undefined || plan.isOfPartition)
       reads = plan.page(
         rowsPerCandidate,
         hasRowsAtT,
+        cache,
         environment.conditions.settings.keyspaces.get(keyspace)?.partition,
       )
     else reads = plan.walk(keyIndex.listingOf(keyspace))
@@ -123,7 +127,8 @@ export function serveOrdered(
     call.marks?.push({ stage: 'engine_read', atMs: environment.monotonic.monotonicMs() })
     const walkBytes = keyIndex.serves(keyspace) ? 0 : KEY_WALK_BYTES
     const bytes = readBytes(read, routed.machine.meanRowBytes(keyspace))
-    readInSnapshot(reads, call, bytes, environment, () => plan?.extraBytes ?? walkBytes).then(
+    const extraBytes = (): number => (plan?.extraBytes ?? walkBytes) + (cached?.heldBytes ?? 0)
+    readInSnapshot(reads, call, bytes, environment, extraBytes).then(
       (page) =>
         isolated(() => {
           if (known && page?.completeTo !== undefined) environment.openCounts.keep(read, known)

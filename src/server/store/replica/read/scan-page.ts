@@ -73,6 +73,7 @@ export function* rowsIn(ranges: readonly ScanRange[]): EngineReads<readonly Row[
 }
 
 export async function rowsOf(snapshot: EngineReader, request: EngineRequest): Promise<Row[][]> {
+  if (request instanceof Promise) return request.then(() => [])
   if ('length' in request) return Promise.all(request.map((range) => snapshot.iterate(range)))
   const values = await snapshot.multiGet(request.keys, request.maxBytes, request.needsValue)
   return values.map((value, at) => (value === undefined ? [] : [{ key: request.keys[at]!, value }]))

@@ -1,0 +1,129 @@
+import assert from 'node:assert/strict'
+import { json } from '../../../../src/client/index.ts'
+import { decodeIndexRow } from '../../../../src/shard/rows/index-rows.ts'
+import { WriteBatch } from '../../../../src/storage/write-batch.ts'
+import { IndexedData } from '../../../cluster/rig/indexed-data.ts'
+import { keysFrom } from '../../../cluster/rig/ordered-data.ts'
+
+const KEYS = keysFrom('issue:', 400)
+
+describe('repeated reads on three nodes', () => {
+  let rig, data, kv
+
+  beforeEach(async () => {
+    rig = await IndexedData.started({ settings: { initialShards: 4 }, spreadLeaders: true })
+    ;({ data } = rig)
+    ;({ kv } = data)
+    await rig.built('byState')
+    await rig.put(KEYS, (at) => ({ state: at % 2 ? 'open' : 'done', rank: at }))
+    await rig.written()
+  })
+
+  const query = async (options) => {
+    const { rows } = await data.run(kv.query('issues', 'byState', { limit: 1000, ...options }))
+    return rows.map(({ key }) => key)
+  }
+
+  async function assertReads() {
+    const sorted = [...rig.issues].sort(([a], [b]) => (a < b ? -1 : 1))
+    for (const reverse of [false, true]) {
+      const { rows } = await data.run(kv.scanPage({ prefix: 'issue:', limit: 1000, reverse }))
+      const found = rows.map(({ key, value }) => [key, value.value ?? value])
+      assert.deepEqual(reverse ? found.toReversed() : found, sorted)
+    }
+    for (const state of ['open', 'done'])
+      assert.deepEqual(await query({ equals: [state] }), rig.expected('byState', state))
+    assert.equal(await data.run(kv.count({ prefix: 'issue:' })), sorted.length)
+  }
+
+  async function warm() {
+    for (let i = 0; i < 2; i++) await assertReads()
+  }
+
+  it('read no engine rows from the third time on', async () => {
+    assert((await data.rowsRead(warm)) > KEYS.length)
+    assert.equal(await data.rowsRead(assertReads), 0)
+  })
+
+  it('show each change, before and after the engine has it', async () => {
+    await warm()
+    await rig.put(KEYS.slice(0, 4), (at) => ({ state: 'open', rank: at, text: 'edited' }))
+    await rig.put(['issue:00007+'], () => ({ state: 'open', rank: -1 }))
+    await rig.delete([KEYS[101]])
+    await assertReads()
+    await rig.written()
+    assert((await data.rowsRead(assertReads)) < KEYS.length / 4)
+  })
+
+  it('leave out keys that expire without a write', async () => {
+    const expiring = KEYS.slice(50, 60)
+    await rig.put(expiring, (rank) => ({ state: 'open', rank }), 20_000)
+    await rig.written()
+    await warm()
+    await rig.cluster.time.pass(20_000)
+    for (const key of expiring) rig.issues.delete(key)
+    await assertReads()
+  })
+
+  it('read an earlier snapshot from history', async () => {
+    const before = rig.expected('byState', 'done')
+    const [started, changed] = [Promise.withResolvers(), Promise.withResolvers()]
+    const read = async (tx) => {
+      started.resolve(await tx.get(KEYS[0]))
+      await changed.promise
+      const { rows } = await tx.query('issues', 'byState', { equals: ['done'], limit: 1000 })
+      return [await tx.count({ prefix: 'issue:' }), rows.map(({ key }) => key)]
+    }
+    const snapshot = kv.transact(read, { consistency: 'snapshot', timeoutMs: 100_000 })
+    await data.run(started.promise)
+    await rig.put([KEYS[3], 'issue:new'], () => ({ state: 'done', rank: 0 }))
+    await rig.written()
+    await warm()
+    changed.resolve()
+    assert.deepEqual(await data.run(snapshot), [KEYS.length, before])
+  })
+
+  it('do not return a document under an index row that is left over', async () => {
+    for (const host of rig.cluster.running) {
+      const { table } = rig.indexOn(host, 'byState')
+      const [replica] = host.node.store.replicas()
+      const stored = await data.run(replica.environment.engine.iterate(table.bounds))
+      const [done, open] = [stored[0], stored.at(-1)].map(decodeIndexRow)
+      const batch = new WriteBatch()
+      table.put(batch, done.segment, { ...done, fields: open.fields })
+      await data.run(replica.environment.engine.write(batch))
+    }
+    await warm()
+    await assertReads()
+  })
+
+  it('compare whole values that an index row has only the start of', async () => {
+    const states = ['a', 'b'].map((end) => 'x'.repeat(300) + end)
+    await rig.put(KEYS.slice(0, 20), (at) => ({ state: states[at % 2], rank: at }))
+    await rig.written()
+    for (let i = 0; i < 3; i++)
+      for (const state of states)
+        assert.deepEqual(await query({ equals: [state] }), rig.expected('byState', state))
+  })
+
+  it('free their files when a keyspace is dropped', async () => {
+    const { node } = rig.cluster.running[0]
+    const place = (command) =>
+      data.run(
+        node.membership.placement.propose({ at: node.clock.now(), name: 'tenant', ...command }),
+      )
+    const rules = {
+      partition: { kind: 'key' },
+      policy: 'auto',
+      quotaBytes: 0,
+      retentionMs: 3_600_000,
+    }
+    await place({ kind: 'create-keyspace', ...rules })
+    await data.run(kv.put('secret', json({}), { keyspace: 'tenant' }))
+    await warm()
+    const bytes = () => rig.cluster.running.map((each) => each.node.scanCache.diskBytes)
+    assert(Math.min(...bytes()) > 0)
+    await place({ kind: 'drop-keyspace', id: 0 })
+    await rig.cluster.time.until(() => Math.max(...bytes()) === 0, 'empty caches')
+  })
+})
