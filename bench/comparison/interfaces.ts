@@ -61,6 +61,8 @@ async function runRow(row: Row, stores: readonly Store[]): Promise<Result[][]> {
     runs.push({ store, turn, results: [] })
     // Only RingKV compiles its code as it runs.
     const untilMs = performance.now() + (store.system.leaders ? warmUp * 1000 : 0)
+    // A node caches a range at its second read, so all measured scans and counts are repeated ones.
+    if (row.unit === 'key' && !row.writes) await turn?.()
     do await turn?.()
     while (turn !== undefined && performance.now() < untilMs)
   }
