@@ -29,6 +29,7 @@ export const FOLDERS = {
         5,
         'latency in network round trips beside etcd, over links with a long delay',
       ],
+      scans: [5, 'first and repeated pages, counts and index queries beside etcd'],
       transfers: [
         5,
         'rate and CPU time of transfers beside etcd: across shards, in a tag, on one shard',
@@ -94,7 +95,7 @@ export const FOLDERS = {
   publish: {
     question: 'Which figures does the manual give?',
     benchmarks: {
-      publish: [30, 'the tables and plots of the performance page and the README'],
+      publish: [35, 'the tables and plots of the performance page and the README'],
     },
   },
 } as const satisfies Record<string, Folder>

@@ -1,7 +1,7 @@
 /** Reads the CPU and memory usage of processes from Linux's /proc. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
-import { mean } from './statistics.ts'
+import { mean, sum } from './statistics.ts'
 
 /** Clock ticks per second in /proc (USER_HZ). */
 const TICKS_PER_SECOND = 100
@@ -20,20 +20,28 @@ export function eventLoopSeconds(pid: number): number {
   return Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e9
 }
 
-/** The time that a process's threads spent runnable but waiting for a CPU, in seconds. */
-export function runQueueSeconds(pid: number): number {
-  const threads = readdirSync(`/proc/${pid}/task`)
-  return threads.reduce((sum, thread) => sum + waitedByThread(`/proc/${pid}/task/${thread}`), 0)
+/** As `cpuSeconds`, but finer than a clock tick. It omits the threads that have exited. */
+export function threadSeconds(pid: number): number {
+  return scheduledSeconds(pid, 0)
 }
 
-function waitedByThread(directory: string): number {
-  try {
-    const nanoseconds = readFileSync(`${directory}/schedstat`, 'utf8').split(' ')[1]
-    return Number(nanoseconds) / 1e9
-  } catch {
-    // The thread has just exited.
-    return 0
+/** The time that a process's threads spent runnable but waiting for a CPU, in seconds. */
+export function runQueueSeconds(pid: number): number {
+  return scheduledSeconds(pid, 1)
+}
+
+/** The sum of a field of `schedstat` over the threads of a process. */
+function scheduledSeconds(pid: number, field: number): number {
+  const secondsOf = (thread: string): number => {
+    try {
+      const fields = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')
+      return Number(fields[field]) / 1e9
+    } catch {
+      // The thread has just exited.
+      return 0
+    }
   }
+  return sum(readdirSync(`/proc/${pid}/task`).map(secondsOf))
 }
 
 /** The resident memory of a process, in MiB. */

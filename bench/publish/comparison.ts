@@ -6,6 +6,7 @@ import { getsFirst, runGroups } from '../comparison/compare/groups.ts'
 import {
   isContended,
   LARGER,
+  runBlock,
   runRounds,
   sizeText,
   type Block,
@@ -15,21 +16,27 @@ import {
 import { attemptsPerCommit } from '../comparison/compare/report.ts'
 import { startRingKv, type RingKvSystem } from '../comparison/compare/ringkv.ts'
 import { KEYS, type System } from '../comparison/compare/system.ts'
+import { settled } from '../lib/process-usage.ts'
 import { shown, shownSpread, table } from '../lib/report.ts'
 import { latenciesOf, median, percentileMs, ratios } from '../lib/statistics.ts'
 import type { Pages } from './pages.ts'
+import { prepare, step } from './prepare.ts'
 import { conditions, layoutOf, loadedKeys, uncountedMs, type Settings } from './settings.ts'
 
 const PLOTTED_IN_FLIGHT = 256
 const CLIENTS = { inFlight: 256, ownClients: true } as const
 /** etcd keeps its log in memory, where a round of large puts adds up to 1 GB per member. */
 const LARGER_GROUP_ROUNDS = 2
+/** About what a member of etcd uses in the comparison. */
+const ETCD_MEMORY = '1434MiB'
 const ONE_CLIENT = 'one client unless stated'
 
-interface Row {
+type Timed = Pick<Block, 'rate' | 'latencies'>
+
+interface Row<Run = Block> {
   readonly title: string
-  readonly own: readonly Block[]
-  readonly etcd: readonly Block[]
+  readonly own: readonly Run[]
+  readonly etcd: readonly Run[]
 }
 
 interface Result extends Row {
@@ -113,6 +120,35 @@ export async function publishSizes(settings: Settings, pages: Pages): Promise<vo
   })
 }
 
+/** Measures small puts on clusters of their own, where RingKV may use as much memory as etcd. */
+export async function publishMemory(settings: Settings, pages: Pages): Promise<void> {
+  await using started = new AsyncDisposableStack()
+  const options = { shards: 'default', flags: ['--memory', ETCD_MEMORY] } as const
+  const ringKv = started.adopt(await startRingKv(options), ({ stop }) => stop())
+  const etcd = started.adopt((await startEtcd())!, ({ stop }) => stop())
+  // The load fills RingKV's cache, which a restart would empty.
+  await Promise.all([
+    step('loading RingKV', () => ringKv.load(settings.keys)),
+    prepare([etcd], settings),
+  ])
+  await settled(ringKv.pids)
+  const title = 'Put, 256 in flight'
+  const puts = measuresOf(settings)[title]!
+  await runBlock(ringKv, puts, settings.warmUp * 1000, 0)
+  const turns = { rounds: settings.rounds, seconds: settings.roundSeconds }
+  const found = await runRounds([ringKv, etcd], [puts], turns, uncountedMs(settings))
+  const results = resultsOf({ [title]: puts }, found)
+  const facts = [`\`memory\` of ${ETCD_MEMORY}`, await layoutOf(ringKv, settings), 'one client']
+  const peaks = both(results[0]!, (blocks) => blocks.at(-1)!.peakMib)
+  await pages.write(
+    'memory',
+    conditions(`etcd ${etcd.version}`, ...facts, roundsText(results, settings)),
+    comparisonTable(results),
+    costTable(results),
+    `The largest server's resident memory peaked at ${peaks} MiB.`,
+  )
+}
+
 async function write(
   results: readonly Result[],
   ringKv: RingKvSystem,
@@ -141,7 +177,7 @@ async function write(
   await pages.writeHeadline(results.map(headlineRow))
 }
 
-function both({ own, etcd }: Row, figure: (blocks: readonly Block[]) => number): string {
+function both<Run>({ own, etcd }: Row<Run>, figure: (blocks: readonly Run[]) => number): string {
   return `${shown(figure(own))} / ${shown(figure(etcd))}`
 }
 
@@ -172,7 +208,7 @@ function costTable(results: readonly Result[]): string {
 }
 
 /** Has no rates: a median of ratios is not the ratio of the median rates, and would seem wrong. */
-export function headlineRow(result: Row): string[] {
+export function headlineRow(result: Row<Timed>): string[] {
   return [
     result.title,
     ratioOf(result),
@@ -180,7 +216,7 @@ export function headlineRow(result: Row): string[] {
   ]
 }
 
-function ratioOf({ own, etcd }: Row): string {
+function ratioOf({ own, etcd }: Row<Timed>): string {
   return shownSpread(ratios(own, etcd, ({ rate }) => rate))
 }
 

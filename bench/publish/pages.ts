@@ -8,6 +8,8 @@ import { table } from '../lib/report.ts'
 const PAGE_OF_BLOCK = {
   headline: 'README.md',
   comparison: 'docs/performance.md',
+  memory: 'docs/performance.md',
+  scans: 'docs/performance.md',
   sizes: 'docs/performance.md',
   priority: 'docs/performance.md',
   transfers: 'docs/performance.md',
@@ -36,6 +38,8 @@ const HEADLINE_ROWS = [
   'Read-modify-write of one key, 64 callers',
   'Put, 256 clients',
   'Put of 1 MB, 8 in flight',
+  'Page of 100 rows, first read',
+  'Page of 100 rows, repeated read',
   'Transfer: the default, one shard',
   'Transfer: 12 shards, any two keys',
 ]
@@ -71,7 +75,7 @@ export class Pages {
     const lines = this.cut('headline').content.trim().split('\n').slice(2)
     const present = lines.map((line) => line.split(/ *\| */).slice(1, -1))
     const byTitle = new Map([...present, ...rows].map((row) => [row[0], row]))
-    const all = HEADLINE_ROWS.map((title) => byTitle.get(title)!)
+    const all = HEADLINE_ROWS.map((title) => byTitle.get(title)).filter((row) => row !== undefined)
     await this.write('headline', table(HEADLINE_TITLES, all))
   }
 

@@ -2,8 +2,8 @@
  * Measures the figures of docs/performance.md and of the README, and writes them between the
  * markers of those pages. Each part is written as soon as it is measured, and can be run alone.
  *
- * The comparison and YCSB share one cluster, whose keys are loaded once. The comparison, the
- * transfers, the round trips and the larger sizes need etcd 3.5 or newer on the PATH.
+ * The comparison and YCSB share one cluster, whose keys are loaded once. All parts but YCSB and
+ * the cost need etcd 3.5 or newer on the PATH.
  */
 import { ETCD_NEEDED, installedEtcd } from '../comparison/compare/etcd-cluster.ts'
 import { startEtcd } from '../comparison/compare/etcd.ts'
@@ -11,7 +11,7 @@ import { startRingKv, type RingKvSystem } from '../comparison/compare/ringkv.ts'
 import { parseFlags, refuse } from '../lib/flags.ts'
 import { shown } from '../lib/report.ts'
 import { failed } from '../lib/targets.ts'
-import { publishComparison, publishSizes } from './comparison.ts'
+import { publishComparison, publishMemory, publishSizes } from './comparison.ts'
 import { publishCost } from './cost.ts'
 import { Pages } from './pages.ts'
 import { prepare, step } from './prepare.ts'
@@ -19,14 +19,14 @@ import type { Settings } from './settings.ts'
 import { publishRoundTrips, publishTransfers } from './transactions.ts'
 import { publishYcsb } from './ycsb.ts'
 
-const ETCD_PARTS = ['comparison', 'transfers', 'round-trips', 'sizes']
+const ETCD_PARTS = ['comparison', 'memory', 'transfers', 'round-trips', 'sizes']
 const PARTS = [...ETCD_PARTS, 'ycsb', 'cost']
 /** The defaults, which are also the least that the repository's pages may be measured with. */
 const LEAST = { keys: 1_000_000, seconds: 10, warmUp: 12, rounds: 5, roundSeconds: 5, samples: 15 }
 
 const { parts, into, ...flags } = parseFlags('publish', {
   parts: [PARTS, 'the parts to measure'],
-  keys: [LEAST.keys, 'keys of the comparison and of YCSB'],
+  keys: [LEAST.keys, 'keys of the parts comparison, memory and ycsb'],
   seconds: [LEAST.seconds, 'measured duration of each run of YCSB and of the cost'],
   warmUp: [LEAST.warmUp, 'seconds of load that warm up three new nodes'],
   rounds: [LEAST.rounds, 'runs per store and workload in the comparisons with etcd'],
@@ -78,6 +78,8 @@ async function publishLoaded(): Promise<void> {
 }
 
 if (parts.includes('comparison') || parts.includes('ycsb')) await publishLoaded().catch(failed)
+if (parts.includes('memory'))
+  await step('equal memory', () => publishMemory(settings, pages)).catch(failed)
 if (parts.includes('transfers'))
   await step('transfers', () => publishTransfers(settings, pages)).catch(failed)
 if (parts.includes('round-trips'))

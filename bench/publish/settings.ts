@@ -33,7 +33,10 @@ export function conditions(...facts: readonly string[]): string {
 }
 
 /** The data and layout of a loaded cluster now. Shards may have split since it started. */
-export async function layoutOf(system: RingKvSystem, { keys }: Settings): Promise<string> {
+export async function layoutOf(
+  system: RingKvSystem,
+  { keys }: Pick<Settings, 'keys'>,
+): Promise<string> {
   const led = (await system.leaders()).filter((count) => count > 0)
   const leaders = led.length === 1 ? 'one node' : `${led.length} nodes`
   return `${shown(keys)} keys in ${shardsText(sum(led))}, led by ${leaders}`
