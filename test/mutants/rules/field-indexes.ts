@@ -265,8 +265,8 @@ export const FIELD_INDEXES: MutantGroup = {
       name: 'query-trusts-extra-row',
       rule: "a candidate counts only if it has exactly its row's values",
       where: 'src/shard/reads/query-page.ts',
-      find: 'filter.positionOf(key, value) === position',
-      put: 'filter.positionOf(key, value) !== undefined',
+      find: 'filter.positionOf(head.key, value) === head.position',
+      put: 'filter.positionOf(head.key, value) !== undefined',
       caughtBy: QUERIES,
     },
     {

@@ -27,7 +27,7 @@ export const SCHEDULING: MutantGroup = {
       name: 'snapshot-closed-before-reads',
       rule: 'an engine snapshot stays open for the reads that wait for a thread',
       where: 'src/server/flow/scheduling/engine-threads.ts',
-      find: 'reader.idle().then(() => frozen.close())',
+      find: 'calls.idle().then(() => frozen.close())',
       put: 'frozen.close()',
       caughtBy: { tests: ['test/server/flow/scheduling/engine-threads.test.ts'] },
     },

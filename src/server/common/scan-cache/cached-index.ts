@@ -97,11 +97,13 @@ export class CachedIndex implements IndexCache {
     const { reverse, limit, maxBytes } = range
     const rows: BlockRow[] = []
     let rest: Interval = { low: nameOf(range.gte), high: nameOf(range.lt) }
+    // The blocks that a listing stores lack its last row.
+    const enough = Math.max(1, limit - 1)
     const isFull = (): boolean =>
-      rows.length >= limit || (rows.length > 0 && this.heldBytes >= maxBytes)
+      rows.length >= enough || (rows.length > 0 && this.heldBytes >= maxBytes)
     this.heldBytes = 0
     for (let isCached = true; isCached && rest.low < rest.high && !isFull();) {
-      const blocks = this.nextBlocks(rest, range, limit - rows.length)
+      const blocks = this.nextBlocks(rest, range, enough - rows.length)
       const parts = blocks.length === 0 ? [] : yield* this.load(blocks)
       for (const part of parts) {
         const inside = rowsIn(part, rest)
@@ -172,15 +174,14 @@ export class CachedIndex implements IndexCache {
   }
 
   private *listStored(range: IndexRange, { low, high }: Interval): EngineReads<IndexListing> {
-    // The row after the last one bounds the new blocks. The next listing then starts inside them.
-    const wider = { ...range, limit: range.limit + 1 }
-    const stored = (yield [wider])[0]!
-    const hasMore = !reachedEnd(wider, stored)
+    const stored = (yield [range])[0]!
+    const hasMore = !reachedEnd(range, stored)
     this.contents.listed.miss += stored.length
     const keys = stored.length === 0 ? [range.gte] : stored.map(({ key }) => key)
     if (!this.contents.seen.add(keys) || (hasMore && stored.length === 1))
       return listingOf(stored, hasMore)
     const rows = stored.map(blockRowOf)
+    // The last row only bounds the new blocks, so that the next listing starts inside them.
     const next = hasMore ? rows.pop()!.name : undefined
     if (range.reverse)
       this.parts.push({ low: next ? `${next}\0` : low, high, rows: rows.toReversed() })

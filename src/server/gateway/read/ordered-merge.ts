@@ -22,6 +22,8 @@ export class OrderedMerge {
   completeTo: Key | undefined
   /** For a count: the number of rows that replies have left out. */
   omitted = 0
+  /** Of the rows. */
+  bytes = 0
   readonly limit: number
   /** The last row may exceed it. */
   readonly maxBytes: number
@@ -40,7 +42,8 @@ export class OrderedMerge {
     rows: readonly PlacedRow[],
     completeTo: Key | undefined,
   ): void {
-    const sorted = rows.toSorted((a, b) => this.compare(positionOf(a), positionOf(b)))
+    const order = (a: PlacedRow, b: PlacedRow): number => this.compare(positionOf(a), positionOf(b))
+    const sorted = rows.toSorted(order)
     const last = sorted.at(-1)
     this.replies.push({
       ranges,
@@ -48,20 +51,16 @@ export class OrderedMerge {
       lastRow: last && positionOf(last),
     })
     if (completeTo !== undefined && !this.isBeyond(completeTo)) this.completeTo = completeTo
-    const all = [...this.rows, ...sorted].sort((a, b) => this.compare(positionOf(a), positionOf(b)))
+    const all = this.rows.length === 0 ? sorted : this.rows.concat(sorted).sort(order)
     let count = 0
-    for (let bytes = 0; count < all.length && !this.isBeyond(positionOf(all[count]!)); count++) {
-      if (count === this.limit || bytes >= this.maxBytes) {
+    for (this.bytes = 0; count < all.length && !this.isBeyond(positionOf(all[count]!)); count++) {
+      if (count === this.limit || this.bytes >= this.maxBytes) {
         this.completeTo = positionOf(all[count - 1]!)
         break
       }
-      bytes += rowBytes(all[count]!)
+      this.bytes += rowBytes(all[count]!)
     }
     this.rows = all.slice(0, count)
-  }
-
-  get bytes(): number {
-    return this.rows.reduce((sum, row) => sum + rowBytes(row), 0)
   }
 
   get isFull(): boolean {
@@ -82,7 +81,7 @@ export class OrderedMerge {
   }
 
   private compare(a: Key, b: Key): number {
-    return a === b ? 0 : a < b ? -this.direction : this.direction
+    return a > b ? this.direction : a === b ? 0 : -this.direction
   }
 }
 

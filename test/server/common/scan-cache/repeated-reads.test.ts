@@ -66,21 +66,13 @@ describe('repeated reads on three nodes', () => {
   })
 
   it('read an earlier snapshot from history', async () => {
-    const before = rig.expected('byState', 'done')
-    const [started, changed] = [Promise.withResolvers(), Promise.withResolvers()]
-    const read = async (tx) => {
-      started.resolve(await tx.get(KEYS[0]))
-      await changed.promise
-      const { rows } = await tx.query('issues', 'byState', { equals: ['done'], limit: 1000 })
-      return [await tx.count({ prefix: 'issue:' }), rows.map(({ key }) => key)]
-    }
-    const snapshot = kv.transact(read, { consistency: 'snapshot', timeoutMs: 100_000 })
-    await data.run(started.promise)
+    const [at, before] = [rig.now(), rig.expected('byState', 'done')]
     await rig.put([KEYS[3], 'issue:new'], () => ({ state: 'done', rank: 0 }))
     await rig.written()
     await warm()
-    changed.resolve()
-    assert.deepEqual(await data.run(snapshot), [KEYS.length, before])
+    const counted = rig.cluster.client(1).ask({ count: { prefix: Buffer.from('issue:'), at } })
+    assert.equal((await data.run(counted)).count.count, KEYS.length)
+    assert.deepEqual(await rig.find('byState', 'done', { at }), before)
   })
 
   it('do not return a document under an index row that is left over', async () => {

@@ -104,7 +104,10 @@ class Rig {
         found.push([positionOf(row), row.head ?? fetched?.toString()])
       }
       const wanted = all.map((row) => [positionOf(row), row.head])
-      assert.deepEqual(found, hasMore ? wanted.slice(0, Math.max(limit, rows.length)) : wanted)
+      assert.deepEqual(
+        found,
+        hasMore ? wanted.slice(0, Math.max(1, limit - 1, rows.length)) : wanted,
+      )
     })
     let step = reads.next()
     return async () => {

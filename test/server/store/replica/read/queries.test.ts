@@ -25,6 +25,8 @@ describe("a node's part of a query", () => {
     const { rig, keys } = await indexed(200)
     await rig.put([...keys.slice(0, 90), ...keysFrom('issue:new', 30)], (at) => issueOf(at * 3 + 1))
     await rig.delete(keys.slice(90, 110))
+    // The scan cache parses the stored heads that it keeps.
+    sinon.stub(rig.cluster.node(1).node.scanCache, 'open')
     const fieldsOf = sinon.spy(rig.indexOn(rig.cluster.node(1), 'byState')!, 'fieldsOf')
     await rig.assertFinds('byState', STATES, 9)
     assert.equal(fieldsOf.callCount, 140)
