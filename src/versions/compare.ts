@@ -26,7 +26,8 @@
  * Clocks are bounded, so old entries are pruned. The last section says what that leaves open.
  */
 import type { Timestamp } from '../base/ids.ts'
-import type { Context, Dot, UnknownCause, Version } from './version.ts'
+import type { AnyVersion } from './outline.ts'
+import type { Context, Dot, UnknownCause } from './version.ts'
 import { clocksEqual, counterOf, greatestCounter } from './vector-clock.ts'
 
 export type Comparison =
@@ -61,7 +62,7 @@ export const FOLLOWS: Comparison = { kind: 'follows' }
  * Compares a write with the key's newest version. The caller has already excluded duplicates and
  * contexts of other incarnations.
  */
-export function compareWithHead(seen: Seen, head: Version): Comparison {
+export function compareWithHead(seen: Seen, head: AnyVersion): Comparison {
   const { context, ownDots } = seen
   const cause = ownDots.length === 0 ? undefined : ownDotProblem(seen, head)
   if (cause !== undefined) return unknown(cause)
@@ -83,7 +84,7 @@ export function compareWithHead(seen: Seen, head: Version): Comparison {
  * The comparison of version vectors: whether the context and the own dots together cover every
  * event of the head, including those that were pruned from its clock.
  */
-function coversHead(seen: Seen, head: Version): boolean {
+function coversHead(seen: Seen, head: AnyVersion): boolean {
   const { actors, counters, dropped } = head.clock
   const { context, prunedDots } = seen
   if (prunedDots === undefined && dropped > context.clock.dropped) return false
@@ -114,13 +115,13 @@ export function compareWithNothing(seen: Seen, gcPoint: Timestamp): Comparison {
  * Whether the write was already applied: its last own dot is the actor's newest event on the key.
  * This is checked before any comparison.
  */
-export function isDuplicate(head: Version | undefined, writer: Omit<Seen, 'context'>): boolean {
+export function isDuplicate(head: AnyVersion | undefined, writer: Omit<Seen, 'context'>): boolean {
   return head !== undefined && newestOwnCounter(head, writer) === writer.ownDots.at(-1)
 }
 
 /** The counter of the writer's newest event on the key; 0 if none is known. */
 export function newestOwnCounter(
-  head: Version,
+  head: AnyVersion,
   { actor, prunedDots }: Omit<Seen, 'context'>,
 ): number {
   const inClock = counterOf(head.clock, actor)
@@ -145,7 +146,7 @@ function unknown(cause: UnknownCause): Comparison {
 // `unknown`, which may reject a harmless write but never accepts a harmful one.
 
 /** Why the own dots cannot be their actor's next events on this key, or undefined if they can. */
-function ownDotProblem(seen: Seen, head: Version): UnknownCause | undefined {
+function ownDotProblem(seen: Seen, head: AnyVersion): UnknownCause | undefined {
   const { context, actor, ownDots } = seen
   const { clock } = head
   const newest = newestOwnCounter(head, seen)
@@ -161,7 +162,7 @@ function ownDotProblem(seen: Seen, head: Version): UnknownCause | undefined {
 }
 
 /** Whether the context contains an event that the head's clock does not. */
-function excessOf(context: Context, head: Version): 'none' | 'possible' | 'certain' {
+function excessOf(context: Context, head: AnyVersion): 'none' | 'possible' | 'certain' {
   const { actors, counters, dropped } = context.clock
   if (dropped > head.clock.dropped) return 'certain'
   // Events pruned from the context may date from before the key was deleted and collected.

@@ -6,7 +6,8 @@
 import { newestOwnCounter } from './compare.ts'
 import { hasPassed } from './expiry.ts'
 import type { Missed } from './explain.ts'
-import type { Context, Version } from './version.ts'
+import type { AnyVersion } from './outline.ts'
+import type { Context } from './version.ts'
 import type { IncomingWrite, WriteInput } from './write-input.ts'
 
 /** Turns a put whose expiry has passed into a delete. */
@@ -38,7 +39,7 @@ export function withoutStoredDelete(input: WriteInput): WriteInput {
  * Whether an offline edit only repeats the expiry that it read. An edit that was saved without
  * `keepExpiry` does that.
  */
-export function repeatsExpiry({ expiry, ownDots }: IncomingWrite, base: Version): boolean {
+export function repeatsExpiry({ expiry, ownDots }: IncomingWrite, base: AnyVersion): boolean {
   return ownDots.length > 0 && expiry !== 0 && expiry === base.expiry
 }
 
@@ -47,7 +48,7 @@ export function repeatsExpiry({ expiry, ownDots }: IncomingWrite, base: Version)
  * not seen it. The value of a put after an offline delete is new, and inherits nothing.
  * @param base the version of the context, if history still has it
  */
-export function missesNewExpiry(input: WriteInput, base: Version | undefined): boolean {
+export function missesNewExpiry(input: WriteInput, base: AnyVersion | undefined): boolean {
   const { expiry, deletedAt } = input.incoming
   return expiry === 0 && deletedAt === undefined && base?.expiry !== input.current!.expiry
 }
@@ -69,7 +70,7 @@ export function mayWinOverExpiry({ policy, current, incoming }: WriteInput): boo
 }
 
 /** Whether a put has become a delete, and would remove a value that its writer has missed. */
-export function expiresUnseenWrite({ incoming }: WriteInput, head: Version): boolean {
+export function expiresUnseenWrite({ incoming }: WriteInput, head: AnyVersion): boolean {
   const isExpiredPut = incoming.value === undefined && incoming.expiry !== 0
   return isExpiredPut && head.value !== undefined
 }
@@ -79,7 +80,7 @@ export function expiresUnseenWrite({ incoming }: WriteInput, head: Version): boo
  * because a read found no value. It says so with `deletedAt`. A saved edit may lack that field,
  * but a base that never expired shows it too.
  */
-export function assumesExpiry(input: WriteInput, base: Version | undefined): boolean {
+export function assumesExpiry(input: WriteInput, base: AnyVersion | undefined): boolean {
   const { context, ownDots, deletedAt } = input.incoming
   if (ownDots.length === 0) return false
   if (typeof context === 'string' || context.isAbsent !== true) return false
@@ -100,7 +101,7 @@ export function hasStayedEmpty(input: WriteInput, context: Context): boolean {
 }
 
 /** Whether the base had expired by the time that a reader last could have found it. */
-export function mayHaveExpired(input: WriteInput, base: Version): boolean {
+export function mayHaveExpired(input: WriteInput, base: AnyVersion): boolean {
   const { writeTimestamp, baseSupersededAt = Infinity } = input
   return (
     base.value !== undefined && hasPassed(base.expiry, Math.min(baseSupersededAt, writeTimestamp))
@@ -122,7 +123,7 @@ export function missesExpiry(input: WriteInput, context: Context): boolean {
 export function recreationMissed(
   input: WriteInput,
   context: Context,
-  base: Version | undefined,
+  base: AnyVersion | undefined,
 ): number | undefined {
   const { value, recreatedAt = 0 } = input.current!
   if (input.policy === 'lww' || value === undefined) return undefined

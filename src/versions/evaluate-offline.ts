@@ -25,6 +25,7 @@ import { keptVersion, mergedVersion, newVersion } from './new-version.ts'
 import { applySplice, digestOf } from './offline-base.ts'
 import type { OfflineWrite } from './offline-write.ts'
 import { editValue } from './operations.ts'
+import { loaded, whole, type AnyVersion } from './outline.ts'
 import { resolveConflict } from './resolve.ts'
 import { listLength, sliceList } from './types/list.ts'
 import { valuesEqual } from './value-codec.ts'
@@ -96,7 +97,7 @@ function decide(edit: Edit): Evaluation {
       ? conflict(edit, 'BASE_GONE')
       : { kind: 'conflict', explanation: { ...explain(edit, 'INCOMPATIBLE'), recreatedAt } }
   }
-  return passesTests(edit) ? merge(edit, head) : conflict(edit, 'TEST_FAILED')
+  return passesTests(edit) ? merge(edit, whole(head)) : conflict(edit, 'TEST_FAILED')
 }
 
 function lastWriteWins(edit: Edit): Evaluation {
@@ -169,7 +170,7 @@ function editOf(given: WriteInput, offline: OfflineWrite): Edit {
   const counter = Math.max(dated.counter, counterOf(head?.clock ?? EMPTY_CLOCK, actor) + 1)
   const context = usableContext(given)
   const base = offline.baseSplice && applySplice(offline.baseSplice, value)
-  const isHeadTheBase = isBase(head?.value, base, offline)
+  const isHeadTheBase = isBase(loaded(head?.value), base, offline)
   // A put without an expiry removes only the one that its writer has read.
   const readExpiry = offline.read?.expiry ?? 0
   const missesExpiry =
@@ -225,7 +226,7 @@ function covers(clock: VectorClock, other: VectorClock): boolean {
 }
 
 /** Whether the value of the base may have been deleted, and that of the head be another one. */
-function mayBeRecreated({ input, offline, context, base }: Edit, head: Version): boolean {
+function mayBeRecreated({ input, offline, context, base }: Edit, head: AnyVersion): boolean {
   if (base === undefined || head.value === undefined) return false
   const createdBy = offline.createdBy || (context?.timestamp ?? offline.ownAt)
   // A head from before evaluation version 11, or from a backup, may lack its creation time. It
@@ -235,7 +236,7 @@ function mayBeRecreated({ input, offline, context, base }: Edit, head: Version):
 
 function passesTests({ input, offline: { tests } }: Edit): boolean {
   if (tests.length === 0) return true
-  const stored = input.current?.value
+  const stored = loaded(input.current?.value)
   return stored?.type === 'json' && applyPatch(stored.value, tests, Infinity).kind === 'edited'
 }
 

@@ -37,6 +37,7 @@ import { explainConflict, explainUnknown, ownDotOf, type Missed } from './explai
 import type { MergeBase } from './merge.ts'
 import { keptVersion, mergedVersion, newVersion } from './new-version.ts'
 import { writeRulesOf } from '../migrations/older-writes.ts'
+import type { AnyVersion } from './outline.ts'
 import { resolveConflict } from './resolve.ts'
 import { nextStoreDot } from './store-version.ts'
 import { clocksEqual, counterOf, EMPTY_CLOCK, greatestCounter } from './vector-clock.ts'
@@ -68,7 +69,7 @@ export type Evaluation =
       readonly conflict: ConflictExplanation | undefined
     }
   /** The write was already applied. It has no effect and is reported as applied. */
-  | { readonly kind: 'duplicate'; readonly version: Version }
+  | { readonly kind: 'duplicate'; readonly version: AnyVersion }
   | { readonly kind: 'conflict'; readonly explanation: ConflictExplanation }
   | {
       readonly kind: 'reject'
@@ -175,7 +176,7 @@ function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison
 }
 
 /** The base that the caller passed (possibly `unfetched`), or `gone` if there cannot be one. */
-function baseOf(input: WriteInput, seen: Seen, head: Version): WriteInput['base'] {
+function baseOf(input: WriteInput, seen: Seen, head: AnyVersion): WriteInput['base'] {
   const at = seen.context.timestamp
   // Either the context was read from a key without a version, or its version was superseded at or
   // below the GC point (by the head at the latest).
@@ -255,7 +256,7 @@ function mergeBaseOf(input: WriteInput, seen: Seen, missed: Missed): MergeBase {
 }
 
 /** Whether the key has a later event of the writer than `earlier` does, or pruning may hide one. */
-function mayHaveLaterDot(head: Version, earlier: VectorClock, seen: Seen): boolean {
+function mayHaveLaterDot(head: AnyVersion, earlier: VectorClock, seen: Seen): boolean {
   const newest = newestOwnCounter(head, seen)
   if (newest > 0) return newest > counterOf(earlier, seen.actor)
   return seen.prunedDots === undefined && head.clock.dropped > earlier.dropped

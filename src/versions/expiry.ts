@@ -1,6 +1,7 @@
 /** The rules for the expiry of a put that clients, gateways and shards share. */
 import { timestamp, type Timestamp } from '../base/ids.ts'
-import type { ConflictSide, Version } from './version.ts'
+import type { AnyVersion } from './outline.ts'
+import type { ConflictSide } from './version.ts'
 
 /**
  * The range of Unix times since 2001 in seconds or milliseconds. As microseconds, they are all
@@ -24,7 +25,7 @@ export function timeUnitProblem(what: string, micros: number): string | undefine
  * When a key last changed, as a reader sees its newest version. An expiry counts as a deletion, so
  * an expired version has changed at its expiry.
  */
-export function lastChangeOf(seen: Pick<Version, 'timestamp' | 'value' | 'expiry'>): Timestamp {
+export function lastChangeOf(seen: Pick<AnyVersion, 'timestamp' | 'value' | 'expiry'>): Timestamp {
   return seen.value === undefined && seen.expiry > seen.timestamp ? seen.expiry : seen.timestamp
 }
 

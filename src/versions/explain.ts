@@ -1,5 +1,7 @@
 /** Builds the structured explanation of a conflict, for the client and the conflict log. */
 import { hasPassed } from './expiry.ts'
+import { loaded, OmittedValue, type AnyVersion } from './outline.ts'
+import { SIDE_BOUNDS, truncateSide } from './truncate-explanation.ts'
 import type { IncomingWrite, WriteInput } from './write-input.ts'
 import { advanceClock, EMPTY_CLOCK, greatestCounter } from './vector-clock.ts'
 import type {
@@ -10,15 +12,14 @@ import type {
   Dot,
   ExplanationDetail,
   UnknownCause,
-  Version,
 } from './version.ts'
 
 /** A conflict as the comparison detected it. */
 export interface Missed {
-  readonly head: Version
+  readonly head: AnyVersion
   readonly relation: ConflictRelation
   /** The version that the writer had read, if history still has it. */
-  readonly base: Version | undefined
+  readonly base: AnyVersion | undefined
   /** See `ConflictExplanation`. */
   readonly recreatedAt?: number | undefined
 }
@@ -76,9 +77,11 @@ export function ownDotOf({ actor, ownDots }: IncomingWrite): Dot | undefined {
   return ownDots.length === 0 ? undefined : { actor, counter: ownDots.at(-1)! }
 }
 
-/** A stored version as a side of a conflict. */
-export function sideOf({ timestamp, clock, value, author }: Version): ConflictSide {
-  return { timestamp, clock, value, author }
+/** A stored version as a side of a conflict. That of an outline is already truncated. */
+export function sideOf({ timestamp, clock, value, author }: AnyVersion): ConflictSide {
+  if (!(value instanceof OmittedValue)) return { timestamp, clock, value, author }
+  const side = truncateSide({ timestamp, clock, value: undefined, author }, SIDE_BOUNDS)
+  return { ...side, value: value.excerpt ?? loaded(value), truncated: true }
 }
 
 /** The incoming write as a side of a conflict, with the events that its writer has seen. */

@@ -13,6 +13,7 @@
  * | anything else | not merged, with a reason |
  */
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
+import { loaded, type AnyValue } from './outline.ts'
 import { typeOf } from './types/index.ts'
 import type { MergeRules } from './types/type.ts'
 import type { Value } from './value.ts'
@@ -22,7 +23,7 @@ import { valueBytes, valuesEqual } from './value-codec.ts'
  * The value that the writer had read: `undefined` = deleted or never written, `gone` = no longer
  * known.
  */
-export type MergeBase = Value | undefined | 'gone'
+export type MergeBase = AnyValue | undefined | 'gone'
 
 export function mergeValues(
   base: MergeBase,
@@ -39,7 +40,7 @@ export function mergeValues(
     base ?? (rules.mergesCreations === true ? type.emptyBase?.(theirs, mine, rules) : undefined)
   if (start === undefined) return unmergeable('INCOMPATIBLE')
   if (start.type !== theirs.type) return unmergeable('INCOMPATIBLE_TYPES')
-  const result = type.merge(start, theirs, mine, rules)
+  const result = type.merge(loaded(start), theirs, mine, rules)
   const tooLarge =
     result.kind === 'merged' &&
     result.value !== undefined &&
@@ -51,7 +52,7 @@ export function mergeValues(
 function mergeDeletion(base: MergeBase, other: Value | undefined): MergeResult {
   if (other === undefined) return merged(undefined)
   if (base === 'gone') return unmergeable('BASE_GONE')
-  return base !== undefined && valuesEqual(base, other)
+  return base !== undefined && valuesEqual(loaded(base), other)
     ? merged(undefined)
     : unmergeable('INCOMPATIBLE')
 }

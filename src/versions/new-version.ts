@@ -4,6 +4,7 @@ import { NEVER, type Timestamp } from '../base/ids.ts'
 import { storeActor } from './actor.ts'
 import { ownDotOf, type Missed } from './explain.ts'
 import { writeRulesOf } from '../migrations/older-writes.ts'
+import { whole, type AnyVersion } from './outline.ts'
 import { storeVersion } from './store-version.ts'
 import type { Value } from './value.ts'
 import { advanceClock, dropThrough, EMPTY_CLOCK, pruneClock } from './vector-clock.ts'
@@ -51,8 +52,8 @@ export function blindVersion(
  * The head's value with the losing write's dot added to its clock, so that neither side hits this
  * conflict again.
  */
-export function keptVersion(input: WriteInput, head: Version): Version {
-  const { dot, author, value } = head
+export function keptVersion(input: WriteInput, head: AnyVersion): Version {
+  const { dot, author, value } = whole(head)
   const expiry = value === undefined ? NEVER : head.expiry
   const clock = clockWithOwnDot(input)
   const version = { timestamp: input.writeTimestamp, clock, dot, author, expiry, value }
@@ -73,7 +74,7 @@ export function mergedVersion(
 }
 
 /** The expiry of the new value. An offline edit that set none keeps that of the stored value. */
-function expiryOf(input: WriteInput, mergeBase: Version | undefined): Timestamp {
+function expiryOf(input: WriteInput, mergeBase: AnyVersion | undefined): Timestamp {
   const { current, incoming, evaluation } = input
   const repeatsBase =
     mergeBase !== undefined && writeRulesOf(evaluation).repeatsExpiry(incoming, mergeBase)

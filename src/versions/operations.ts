@@ -11,6 +11,7 @@ import { NEVER, type Timestamp } from '../base/ids.ts'
 import { INITIAL_VALUES, type EditResult } from './edit.ts'
 import type { EncodedEdit } from './encoded-edit.ts'
 import { NEWEST_RULES, type EvaluationRules } from '../migrations/shard-entries.ts'
+import type { AnyVersion } from './outline.ts'
 import { storeVersion } from './store-version.ts'
 import { typeOf } from './types/index.ts'
 import type { Value } from './value.ts'
@@ -47,7 +48,7 @@ export function editValue(
  * @param firstExpiry the expiry if the edit creates the value
  */
 export function editedVersion(
-  current: Version | undefined,
+  current: AnyVersion | undefined,
   value: Value,
   writeTimestamp: Timestamp,
   incarnation: string,

@@ -10,6 +10,7 @@
  */
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
+import type { AnyPacked, AnyVersion } from './outline.ts'
 import { ARRAY_ELEMENTS_MAX } from './types/list-chunks.ts'
 import { listLength } from './types/list.ts'
 import { valueBytes, withOwnBytes } from './value-codec.ts'
@@ -66,7 +67,10 @@ export function ownVersion(version: Version): Version {
   return chainBytes === undefined ? own : { ...own, chainBytes }
 }
 
-export function unpackVersion(packed: PackedVersion, incarnation: string): Version {
+export function unpackVersion<V extends AnyVersion = Version>(
+  packed: string | V,
+  incarnation: string,
+): Version | V {
   if (typeof packed !== 'string') return packed
   return readVersion(new ByteReader(Buffer.from(packed, 'latin1')), incarnation)
 }
@@ -77,7 +81,7 @@ export function writePacked(writer: ByteWriter, packed: PackedVersion, incarnati
   else writeVersion(writer, packed, incarnation)
 }
 
-export function timestampOf(packed: PackedVersion): Timestamp {
+export function timestampOf(packed: AnyPacked): Timestamp {
   if (typeof packed !== 'string') return packed.timestamp
   return timestamp(u32At(packed, TIMESTAMP_END - 8) * 2 ** 32 + u32At(packed, TIMESTAMP_END - 4))
 }
@@ -93,7 +97,7 @@ function u32At(bytes: string, at: number): number {
  * its clock is one event of the store at its timestamp. Most versions are simple, and a write can
  * replace them without unpacking them.
  */
-export function isSimple(packed: PackedVersion): boolean {
+export function isSimple(packed: AnyPacked): boolean {
   return typeof packed === 'string' && areSimpleFlags(packed.charCodeAt(0))
 }
 
@@ -131,6 +135,6 @@ export function stringBytes(length: number): number {
  * Estimated memory of a packed version, in bytes.
  * @param encodedValueBytes encoded size of its value
  */
-export function packedBytes(packed: PackedVersion, encodedValueBytes: number): number {
+export function packedBytes(packed: AnyPacked, encodedValueBytes: number): number {
   return typeof packed === 'string' ? stringBytes(packed.length) : DECODED_BYTES + encodedValueBytes
 }

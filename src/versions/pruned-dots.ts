@@ -8,6 +8,7 @@
  * prunings and the contexts of a key.
  */
 import { NEVER, type Timestamp } from '../base/ids.ts'
+import type { AnyVersion } from './outline.ts'
 import { counterOf } from './vector-clock.ts'
 import type { Dot, PrunedPage, Version } from './version.ts'
 
@@ -19,7 +20,7 @@ export type PageLookup = (at: Timestamp) => PrunedPage | undefined
  * first; undefined if the record does not reach back that far.
  */
 export function pagesSince(
-  head: Version,
+  head: AnyVersion,
   since: number,
   pageAt: PageLookup,
 ): readonly PrunedPage[] | undefined {
@@ -35,7 +36,7 @@ export function pagesSince(
 
 /** As `pagesSince`, but the entries themselves. */
 export function dotsPrunedSince(
-  head: Version,
+  head: AnyVersion,
   since: number,
   pageAt: PageLookup,
 ): readonly Dot[] | undefined {
@@ -54,7 +55,7 @@ export function prunedDotOf(dot: Dot, { clock }: Version): Dot | undefined {
  * @param pageSize a page with this many entries stays with `previous`
  */
 export function nextPage(
-  previous: Version,
+  previous: AnyVersion,
   version: Version,
   gcPoint: Timestamp,
   pageSize: number,

@@ -9,7 +9,8 @@
  */
 import type { Evaluation } from './evaluate.ts'
 import { withExpiries } from './explain.ts'
-import type { ConflictExplanation, Version } from './version.ts'
+import type { AnyVersion } from './outline.ts'
+import type { ConflictExplanation } from './version.ts'
 import type { WriteInput } from './write-input.ts'
 
 /** Sets `endsAt` and the expiries of the sides in the explanation of `result`, if it has one. */
@@ -49,7 +50,7 @@ function dated(input: WriteInput, explanation: ConflictExplanation): ConflictExp
  */
 export function hasEnded(
   { at, endsAt }: { readonly at: number; readonly endsAt: number },
-  head: Version | undefined,
+  head: AnyVersion | undefined,
   horizon: number,
 ): boolean {
   const hasLivedOn = head?.value !== undefined && (head.recreatedAt ?? head.timestamp) <= at

@@ -9,6 +9,7 @@
 import { unreachable } from '../base/assert.ts'
 import { mergeValues, type MergeBase } from './merge.ts'
 import { unmergeable, type MergeResult } from './merge-result.ts'
+import { loaded, type Outline } from './outline.ts'
 import type { MergeRules } from './types/type.ts'
 import type { Value } from './value.ts'
 import { compareDots } from './vector-clock.ts'
@@ -25,7 +26,7 @@ interface Contender {
 export function resolveConflict(
   policy: Policy,
   base: MergeBase,
-  theirs: Contender,
+  theirs: Contender | Outline,
   mine: Contender,
   given: Omit<MergeRules, 'text' | 'mineIsHigher'>,
 ): Resolution {
@@ -34,7 +35,7 @@ export function resolveConflict(
     case 'auto':
     case 'text': {
       const rules = { ...given, text: policy === 'text', mineIsHigher }
-      return mergeValues(base, theirs.value, mine.value, rules)
+      return mergeValues(base, loaded(theirs.value), mine.value, rules)
     }
     case 'lww':
       return { kind: mineIsHigher ? 'won' : 'lost' }

@@ -3,8 +3,9 @@ import type { Timestamp } from '../base/ids.ts'
 import type { EvaluationRules } from '../migrations/shard-entries.ts'
 import type { EditTimes } from './json/field-order.ts'
 import type { PathRule } from './json/rules.ts'
+import type { AnyVersion } from './outline.ts'
 import type { Value } from './value.ts'
-import type { Context, Dot, Policy, Version } from './version.ts'
+import type { Context, Dot, Policy } from './version.ts'
 
 /** A put or delete, as decoded from its command. */
 export interface IncomingWrite {
@@ -40,7 +41,7 @@ export interface WriteInput {
    * The head. The caller converts an expired head to a tombstone and a collected one to
    * `undefined`.
    */
-  readonly current: Version | undefined
+  readonly current: AnyVersion | undefined
   readonly incoming: IncomingWrite
   readonly policy: Policy
   readonly evaluation: EvaluationRules
@@ -65,7 +66,7 @@ export interface WriteInput {
    * superseded at or below the GC point, even if this replica still has its row, because all
    * replicas must agree.
    */
-  readonly base: Version | 'gone' | 'unfetched'
+  readonly base: AnyVersion | 'gone' | 'unfetched'
   /** Whether the head is the next version after the base. Default: false. */
   readonly headFollowsBase?: boolean
   /** The timestamp of the next version after the base. Default: there is none. */

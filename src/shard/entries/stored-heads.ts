@@ -12,13 +12,14 @@
  */
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import { token, type Key, type KeyRef, type KeyspaceId, type OperationId } from '../../base/ids.ts'
-import { packEncoded, timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
+import { isOutline, storedBytes, type AnyPacked } from '../../versions/outline.ts'
+import { packEncoded, timestampOf } from '../../versions/packed-version.ts'
 import type { CommandVisitor } from '../commands/definition.ts'
 import { definitionOf } from '../commands/index.ts'
 import type { Batch } from '../messages/command.ts'
 import { readKey, readKeyspace } from '../rows/field-codecs.ts'
 import { pointerBy } from '../rows/large-rows.ts'
-import { decodeHeadOrOutline, encodeOutlineRow, isOutline, storedBytes } from '../rows/outlines.ts'
+import { decodeHeadOrOutline, encodeOutlineRow } from '../rows/outlines.ts'
 import { encodeHead } from '../rows/rows.ts'
 import type { HeadEntry, StoredHead } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
@@ -31,7 +32,7 @@ const ENTRY_BYTES_MAX = 512 * 1024
 /** A head as it was before the entry changed it. */
 interface Taken {
   readonly entry: HeadEntry
-  readonly packed: PackedVersion
+  readonly packed: AnyPacked
 }
 
 const writer = new ByteWriter()

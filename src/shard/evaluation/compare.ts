@@ -5,9 +5,9 @@
 import { unreachable } from '../../base/assert.ts'
 import { NEWEST_RULES, type EvaluationRules } from '../../migrations/shard-entries.ts'
 import { lastChangeOf } from '../../versions/expiry.ts'
+import { loaded, type AnyVersion } from '../../versions/outline.ts'
 import { isOrdered, valueBytes, valueOrder, valuesEqual } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
-import type { Version } from '../../versions/version.ts'
 import type { Compare } from '../messages/command.ts'
 
 /**
@@ -16,7 +16,7 @@ import type { Compare } from '../messages/command.ts'
  */
 export function evaluateCompare(
   compare: Compare,
-  head: Pick<Version, 'timestamp' | 'value' | 'expiry'> | undefined,
+  head: Pick<AnyVersion, 'timestamp' | 'value' | 'expiry'> | undefined,
   { datesExpiries }: EvaluationRules = NEWEST_RULES,
 ): boolean {
   const value = head?.value
@@ -26,7 +26,7 @@ export function evaluateCompare(
     case 'absent':
       return value === undefined
     case 'value':
-      return valueRelation(compare.relation, value, compare.value)
+      return valueRelation(compare.relation, loaded(value), compare.value)
     case 'timestamp': {
       const at = head === undefined ? 0 : datesExpiries ? lastChangeOf(head) : head.timestamp
       return numberRelation(compare.relation, at, compare.timestamp)

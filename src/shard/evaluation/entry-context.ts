@@ -17,7 +17,8 @@ import type { ConfState } from '../../raft/messages.ts'
 import type { LockHolder, Footprint } from '../../txn/locks.ts'
 import type { DetectedConflict, PrepareRecord, Rejection } from '../../txn/types.ts'
 import { rulesOf, type EvaluationRules } from '../../migrations/shard-entries.ts'
-import type { PrunedPage, Version } from '../../versions/version.ts'
+import type { AnyVersion } from '../../versions/outline.ts'
+import type { PrunedPage } from '../../versions/version.ts'
 import type { Batch, Command, KeyspaceRules, KeyspaceShare } from '../messages/command.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
@@ -93,17 +94,17 @@ export class EntryContext {
    * The key's version with exactly the timestamp `at`, or `gone` if it does not exist or was
    * garbage-collected.
    */
-  pastVersion(entry: HeadEntry, at: Timestamp): Version | 'gone' {
+  pastVersion(entry: HeadEntry, at: Timestamp): AnyVersion | 'gone' {
     const { keyspace } = entry
     const gcPoint = this.state.gcPoint(keyspace)
     const head = entry.timestamp === at ? entry.version : undefined
     // Treat a collected head as gone, because other replicas may already have deleted it.
     if (head !== undefined)
-      return isCollected(head, gcPoint) ? 'gone' : this.rows.whole(entry, head)
+      return isCollected(head, gcPoint) ? 'gone' : this.rows.withValue(entry, head)
     const found = versionInCache(entry, at) ?? this.fetchedVersion(entry, at)
     // If the version's own row was deleted, the row found in its place differs between replicas.
     if (found?.version.timestamp !== at || found.supersededAt <= gcPoint) return 'gone'
-    return this.rows.whole(entry, found.version)
+    return this.rows.withValue(entry, found.version)
   }
 
   /** The next version after the one at `at`, which `pastVersion` has found; undefined = none. */
@@ -119,7 +120,7 @@ export class EntryContext {
     return page
   }
 
-  private fetchedVersion(entry: HeadEntry, at: Timestamp): HistoryVersion | undefined {
+  private fetchedVersion(entry: HeadEntry, at: Timestamp): HistoryVersion<AnyVersion> | undefined {
     const { keyspace, key, hasHead, changed } = entry
     const { history } = this.rows
     const found = history === undefined ? 'missing' : history.found(keyspace, key, at)
@@ -154,13 +155,13 @@ export class EntryContext {
   }
 
   /** The head as the current command sees it. It is an outline if its value was not loaded. */
-  head(entry: HeadEntry): Version | undefined {
+  head(entry: HeadEntry): AnyVersion | undefined {
     const { version } = entry
     if (version === undefined) return undefined
     const gcPoint = this.state.gcPoint(entry.keyspace)
     const { rows } = this
     return versionAt(
-      rows.mayLack ? rows.whole(entry, version) : version,
+      rows.mayLack ? rows.withValue(entry, version) : version,
       this.writeTimestamp,
       gcPoint,
     )

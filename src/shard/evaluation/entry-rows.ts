@@ -9,12 +9,13 @@
  */
 import { type Key } from '../../base/ids.ts'
 import type { LockRange } from '../../txn/locks.ts'
+import { isOutline, storedBytes, type AnyVersion, type Outline } from '../../versions/outline.ts'
 import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import type { Version } from '../../versions/version.ts'
 import type { TransactOperation } from '../messages/command.ts'
 import { dirtyInRange } from '../reads/cached-rows.ts'
 import { EXCERPTS_MAX, RowFetch } from '../reads/row-fetch.ts'
-import { hasExcerpt, isOmissible, isOutline, omittedAbove, storedBytes } from '../rows/outlines.ts'
+import { isOmissible, omittedAbove } from '../rows/outlines.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import type { Steps } from './apply-limits.ts'
@@ -73,21 +74,21 @@ export class EntryRows {
   }
 
   /** `version`, or the whole version if it is the key's outline and its value is loaded. */
-  whole(entry: HeadEntry, version: Version): Version {
+  withValue(entry: HeadEntry, version: AnyVersion): AnyVersion {
     const loaded = this.loaded?.get(entry)
     return loaded?.timestamp === version.timestamp && isOutline(version) ? loaded : version
   }
 
   /** Loads the value of the key's head, if that is an outline. */
   *loadHead(entry: HeadEntry): Steps<void> {
-    if (this.state.lacksValue(entry)) yield* this.loadValue(entry, entry.version!)
+    if (this.state.lacksValue(entry)) yield* this.loadValue(entry, entry.outline!)
   }
 
   /** Loads every version with which a put or delete may be compared. */
   *loadVersions(entry: HeadEntry, operation: TransactOperation, needed: NeededValues): Steps<void> {
     const outline = needed === 'outlines' ? undefined : entry.outline
     if (outline !== undefined && entry.dirty) yield* this.loadValue(entry, outline)
-    else if (outline !== undefined && (needed === 'all' || !hasExcerpt(outline)))
+    else if (outline !== undefined && (needed === 'all' || outline.value.excerpt === undefined))
       yield* this.loadHead(entry)
     this.history = (needed === 'none' ? this.excerpts?.get(entry) : undefined) ?? this.fetched
     for (;;) {
@@ -108,10 +109,10 @@ export class EntryRows {
   *visitRange(
     range: LockRange,
     needsValues: boolean,
-    visit: (key: Key, head: Version) => boolean,
+    visit: (key: Key, head: AnyVersion) => boolean,
   ): Steps<void> {
     const found = this.fetched?.foundRange(range, needsValues)
-    const known = new Map<Key, Version>()
+    const known = new Map<Key, AnyVersion>()
     for (const { key, version } of found ?? []) known.set(key, version)
     for (const { key, version } of dirtyInRange(this.state, range)) known.set(key, version)
     for (const [key, head] of known) if (!visit(key, head)) return
@@ -136,7 +137,7 @@ export class EntryRows {
     this.mayLack = true
   }
 
-  private *loadValue(entry: HeadEntry, outline: Version): Steps<void> {
+  private *loadValue(entry: HeadEntry, outline: Outline): Steps<void> {
     if (this.loaded?.has(entry) === true) return
     if (this.loadedBytes > this.keptBytes) {
       for (const other of this.loaded!.keys())

@@ -11,6 +11,7 @@ import { describeValue } from '../../base/describe-value.ts'
 import type { Rejection, RejectedWrite } from '../../txn/types.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
 import { CONTEXT_OF_NOTHING, decodeContext, encodeContext } from '../../versions/context.ts'
+import { loaded, storedBytes, whole, type AnyVersion } from '../../versions/outline.ts'
 import { dotsPrunedSince } from '../../versions/pruned-dots.ts'
 import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { withRecordEnd } from '../../versions/record-end.ts'
@@ -27,7 +28,6 @@ import { valueBytes } from '../../versions/value-codec.ts'
 import { sideOf } from '../../versions/explain.ts'
 import type {
   ConflictExplanation,
-  ConflictSide,
   Context,
   Dot,
   Version,
@@ -35,7 +35,6 @@ import type {
 } from '../../versions/version.ts'
 import type { IncomingWrite, WriteInput } from '../../versions/write-input.ts'
 import type { OperationOf, PopOperation, WriteOperation } from '../messages/command.ts'
-import { storedBytes, withExcerpt } from '../rows/outlines.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
 import { hasKeptExpiry } from './kept-expiry.ts'
 import { isConditional } from './operation-costs.ts'
@@ -60,7 +59,7 @@ export type Evaluated =
       readonly receipts?: readonly HeadWrite[]
     }
   /** The write was already applied and has no effect. */
-  | { readonly kind: 'duplicate'; readonly version: Version }
+  | { readonly kind: 'duplicate'; readonly version: AnyVersion }
   /** A pop found no element. It writes no version, and returns an empty list. */
   | { readonly kind: 'unchanged'; readonly returned: Value }
   | { readonly kind: 'conflict'; readonly rejected: RejectedWrite }
@@ -95,7 +94,12 @@ export function evaluateEdit(
 ): Evaluated {
   const { writeTimestamp, state, batch } = context
   const current = tentative ?? context.head(entry)
-  const edited = editValue(current?.value, write, batch.limits.valueBytes, context.evaluation)
+  const edited = editValue(
+    loaded(current?.value),
+    write,
+    batch.limits.valueBytes,
+    context.evaluation,
+  )
   context.parsedBytes += edited.parsedBytes ?? 0
   if (edited.kind === 'rejected') return rejected(write, edited.code, edited.message)
   const expiry = firstExpiry(write, writeTimestamp)
@@ -120,7 +124,7 @@ export function evaluatePop(
   tentative: Version | undefined,
 ): Evaluated {
   const { writeTimestamp, state } = context
-  const current = tentative ?? context.head(entry)
+  const current = tentative ?? whole(context.head(entry))
   const list = asList(current?.value)
   if (list === undefined) return rejected(pop, 'TYPE_MISMATCH', notAList('pop', current!.value!))
   const { taken, rest } = popList(list, pop)
@@ -188,7 +192,7 @@ export function evaluateCompared(
     deletedAt: isPut ? write.deletedAt : undefined,
   }
   const policy = write.policy ?? context.rules(keyspace)!.policy
-  const input: WriteInput = {
+  let input: WriteInput = {
     current,
     incoming,
     policy,
@@ -221,8 +225,8 @@ export function evaluateCompared(
     const baseSupersededAt =
       base === 'gone' ? undefined : context.supersededAt(entry, base.timestamp)
     const headFollowsBase = tentative === undefined && baseSupersededAt === current!.timestamp
-    const withBase: WriteInput = { ...input, base, headFollowsBase, baseSupersededAt }
-    result = withRecordEnd(withBase, evaluateWrite(withBase))
+    input = { ...input, base, headFollowsBase, baseSupersededAt }
+    result = withRecordEnd(input, evaluateWrite(input))
   }
   return recorded(context, write, entry, tentative, input, result, builtOnExpiry)
 }
@@ -236,22 +240,22 @@ function recorded(
   write: Compared,
   entry: HeadEntry,
   tentative: Version | undefined,
-  { current, policy, incoming: { keepExpiry } }: WriteInput,
+  input: WriteInput,
   result: Evaluation,
   baseExpiry: Timestamp,
 ): Evaluated {
   const { writeTimestamp, evaluation } = context
   const { keyspace, key, offline } = write
+  const { current, policy, incoming } = input
   const isPut = write.op === 'put'
   let builtOnExpiry = baseExpiry
   switch (result.kind) {
     case 'write': {
-      const { outcome, storeDot, conflict } = result
+      const { outcome, storeDot, conflict: explanation } = result
       const created = withEmptySince(context, entry, result.version)
       const version = successorOf(context, keyspace, current, created, tentative !== undefined)
-      if (conflict !== undefined) {
-        context.parsedBytes += parsedBytesOf(conflict, policy)
-        const explanation = withExcerpts(conflict)
+      if (explanation !== undefined) {
+        context.parsedBytes += parsedBytesOf(explanation, input)
         const merged = outcome === 'MERGED' ? sideOf(version) : undefined
         context.recordConflict({ keyspace, key, policy, outcome, explanation, merged })
       }
@@ -259,7 +263,7 @@ function recorded(
       // conflicted with an expiry.
       if (
         outcome !== 'APPLIED' ||
-        keepExpiry === true ||
+        incoming.keepExpiry === true ||
         hasKeptExpiry(write, outcome, version.expiry) ||
         (policy !== 'lww' && evaluation.respectsDeletions)
       )
@@ -290,8 +294,8 @@ function recorded(
     case 'duplicate':
       return result
     case 'conflict': {
-      const explanation = withExcerpts(result.explanation)
-      context.parsedBytes += parsedBytesOf(result.explanation, policy)
+      const { explanation } = result
+      context.parsedBytes += parsedBytesOf(explanation, input)
       const unresolved = { outcome: undefined, explanation, merged: undefined }
       if (!isPut || !isContention(write, explanation))
         context.recordConflict({ keyspace, key, policy, ...unresolved })
@@ -353,18 +357,15 @@ export function firstExpiry(edit: WriteOperation & EncodedEdit, at: Timestamp): 
 /** An upper bound on the JSON that resolving a conflict has parsed. */
 function parsedBytesOf(
   { base, theirs, mine }: ConflictExplanation,
-  policy: WriteInput['policy'],
+  { policy, current, base: stored }: WriteInput,
 ): number {
   if (policy === 'abort' || policy === 'lww') return 0
   if (mine.value?.type !== 'json' || theirs?.value?.type !== 'json') return 0
-  const textBytes = (side: ConflictSide | undefined): number =>
+  const textBytes = (side: Pick<AnyVersion, 'value'> | undefined): number =>
     side?.value?.type === 'json' ? textBytesWithin(storedBytes(side)) : 0
-  return textBytes(base) + textBytes(theirs) + textBytes(mine)
-}
-
-function withExcerpts(explanation: ConflictExplanation): ConflictExplanation {
-  const { base, theirs } = explanation
-  return { ...explanation, base: withExcerpt(base), theirs: withExcerpt(theirs) }
+  // The side of an outline is only an excerpt.
+  const wholeBase = base?.value !== undefined && typeof stored !== 'string' ? stored : base
+  return textBytes(wholeBase) + textBytes(current) + textBytes(mine)
 }
 
 /** The context that a read of the key would return now. */
@@ -383,7 +384,7 @@ function newestContext(context: EntryContext, entry: HeadEntry): Uint8Array {
 function prunedDotsOf(
   context: EntryContext,
   entry: HeadEntry,
-  current: Version | undefined,
+  current: AnyVersion | undefined,
   { actor, ownDots, context: seen }: IncomingWrite,
 ): readonly Dot[] | undefined {
   if (current === undefined || actor === '' || seen === 'invalid') return undefined
@@ -405,7 +406,7 @@ function contextOf(
 }
 
 /** The expiry of a live version; 0 if it is a tombstone or never expires. */
-function liveExpiry(version: Version | undefined): Timestamp {
+function liveExpiry(version: AnyVersion | undefined): Timestamp {
   return version?.value === undefined ? NEVER : version.expiry
 }
 

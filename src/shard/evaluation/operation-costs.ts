@@ -1,5 +1,6 @@
 /** What an operation needs of its key's stored value: whether it reads it, and at what work. */
 import { decodeContext } from '../../versions/context.ts'
+import type { AnyVersion } from '../../versions/outline.ts'
 import { clocksEqual } from '../../versions/vector-clock.ts'
 import type { Version } from '../../versions/version.ts'
 import { ITEM_WORK, type Steps } from './apply-limits.ts'
@@ -31,7 +32,7 @@ export function hasOnlyContext(
 /** Whether the writer has read exactly this live head, so that it has no conflict. */
 export function followsHead(
   operation: TransactOperation,
-  head: Version | undefined,
+  head: AnyVersion | undefined,
   incarnation: string,
 ): boolean {
   if (head?.value === undefined || !hasOnlyContext(operation)) return false

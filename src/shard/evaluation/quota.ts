@@ -9,13 +9,13 @@
  */
 import type { KeyspaceId } from '../../base/ids.ts'
 import type { Rejection } from '../../txn/types.ts'
+import { storedBytes, type AnyVersion } from '../../versions/outline.ts'
 import type { Version } from '../../versions/version.ts'
-import { storedBytes } from '../rows/outlines.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
 /** Bytes of a key and its value that count toward the quota; 0 if there is no value. */
-function liveBytes(entry: HeadEntry, version: Version | undefined): number {
+function liveBytes(entry: HeadEntry, version: AnyVersion | undefined): number {
   return version?.value === undefined ? 0 : entry.key.length + storedBytes(version)
 }
 

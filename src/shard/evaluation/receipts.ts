@@ -15,6 +15,7 @@ import { actorProblem } from '../../versions/actor.ts'
 import { endOfTtl } from '../../versions/expiry.ts'
 import { blindVersion } from '../../versions/new-version.ts'
 import type { EditRange, OfflineWrite } from '../../versions/offline-write.ts'
+import { loaded } from '../../versions/outline.ts'
 import { readReceipt, receiptValue } from '../../versions/receipt.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import type { OperationOf, TransactOperation } from '../messages/command.ts'
@@ -41,7 +42,7 @@ export function receiptProblem(
   context.work += edits.length * ITEM_WORK
   for (const range of edits) {
     const stored = context.head(receiptEntry(context, place, range))?.value
-    if (stored !== undefined && readReceipt(stored).sequence >= range.first)
+    if (stored !== undefined && readReceipt(loaded(stored)).sequence >= range.first)
       return { code: 'ALREADY_STORED', message: 'an earlier commit has stored one of its edits' }
   }
   if (since === 0 || context.writeTimestamp - since <= RECEIPT_LIFETIME_MICROS) return undefined

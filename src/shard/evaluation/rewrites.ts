@@ -12,10 +12,10 @@
  */
 import type { KeyRef } from '../../base/ids.ts'
 import type { Rejection } from '../../txn/types.ts'
+import { storedBytes } from '../../versions/outline.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { Batch, Command, TransactOperation, WriteOperation } from '../messages/command.ts'
-import { storedBytes } from '../rows/outlines.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'

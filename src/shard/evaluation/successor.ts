@@ -4,6 +4,7 @@
  * not read those versions.
  */
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
+import type { AnyVersion } from '../../versions/outline.ts'
 import { creationOfSimple } from '../../versions/packed-version.ts'
 import { nextPage } from '../../versions/pruned-dots.ts'
 import { createdAt, withOptionalFields } from '../../versions/version-codec.ts'
@@ -18,7 +19,7 @@ import type { EntryContext } from './entry-context.ts'
 export function successorOf(
   context: EntryContext,
   keyspace: KeyspaceId,
-  previous: Version | undefined,
+  previous: AnyVersion | undefined,
   version: Version,
   isTentative = false,
 ): Version {

@@ -20,6 +20,7 @@ import type {
   RejectedWrite,
   WriteResult,
 } from '../../txn/types.ts'
+import { storedBytes, whole } from '../../versions/outline.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
 import type { Version } from '../../versions/version.ts'
@@ -33,7 +34,6 @@ import type { HeadEntry } from '../state/head-entry.ts'
 import { readRowOf } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
 import { ITEM_WORK, PAUSED, type Steps } from './apply-limits.ts'
-import { storedBytes } from '../rows/outlines.ts'
 import { editsEnd, loadFor, loadLive, workOf } from './operation-costs.ts'
 import { writesOverQuota } from './quota.ts'
 import { countRewrite, isEdit, rewriteLimitOf, rewritesTooMuch, voteLimitOf } from './rewrites.ts'
@@ -294,7 +294,7 @@ export class TransactionWork {
     let row = tentative === undefined ? this.readKeys.get(entry) : undefined
     if (row === undefined) {
       if (tentative === undefined && context.rows.mayLack) yield* loadLive(context, entry)
-      const version = tentative ?? context.head(entry)
+      const version = tentative ?? whole(context.head(entry))
       row = readRowOf(entry.keyspace, entry.key, version, context.state.incarnation)
       this.readKeys.set(entry, row)
     }

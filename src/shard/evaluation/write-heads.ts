@@ -1,4 +1,5 @@
 /** Makes versions the heads of their keys, and decides which previous heads become deltas. */
+import { whole } from '../../versions/outline.ts'
 import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
@@ -48,13 +49,14 @@ export function writeHead(context: EntryContext, entry: HeadEntry, version: Vers
     state.writeHead(entry, version)
     return
   }
-  const previous = mayBeDelta(context, entry, version) && rows.whole(entry, entry.version!)
+  const previous =
+    mayBeDelta(context, entry, version) && whole(rows.withValue(entry, entry.version!))
   const delta = previous ? planDelta(previous, version, state.incarnation) : undefined
   // The bytes that two versions of a list share are not compared.
   const compared = delta?.unsharedBytes ?? (previous ? entry.valueBytes : 0)
   context.work += Math.floor(compared / BYTES_PER_DELTA_WORK)
   // The large row of a delta is deleted, so readers could not take the value from there.
-  if (delta !== undefined && entry.isOutline) state.heads.restoreValue(entry, previous as Version)
+  if (previous && delta && entry.isOutline) state.heads.restoreValue(entry, previous)
   rows.superseding(entry)
   state.writeHead(entry, version, delta)
 }

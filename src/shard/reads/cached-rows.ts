@@ -4,6 +4,7 @@
  */
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { insideRange, type LockRange } from '../../txn/locks.ts'
+import type { AnyVersion } from '../../versions/outline.ts'
 import type { PrunedPage } from '../../versions/version.ts'
 import type { Batch, KeyspaceRules } from '../messages/command.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
@@ -30,7 +31,10 @@ export function rulesIn(
  * The superseded version with exactly the timestamp `at`, if it is still in memory awaiting its
  * engine write.
  */
-export function versionInCache(entry: HeadEntry, at: number): HistoryVersion | undefined {
+export function versionInCache(
+  entry: HeadEntry,
+  at: number,
+): HistoryVersion<AnyVersion> | undefined {
   const past = entry.pastAt(at)
   return past?.version.timestamp === at ? past : undefined
 }

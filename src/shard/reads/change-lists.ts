@@ -1,6 +1,7 @@
 /** Plans the reading of garbage lists for one page of a catch-up search (listed-keys.ts). */
 import { timestamp, type KeyspaceId, type Position, type Timestamp } from '../../base/ids.ts'
 import type { ScanRange } from '../../storage/engine.ts'
+import type { AnyPacked } from '../../versions/outline.ts'
 import { timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
 import { garbageKey } from '../rows/keys.ts'
 import type { ShardState } from '../state/shard-state.ts'
@@ -12,7 +13,7 @@ const LIST_READ_LIMITS = { limit: 512, maxBytes: 1 << 18 }
 /** A key with a head and the superseded versions that the engine may lack, oldest first. */
 export interface ChangedKey extends Position {
   readonly head: PackedVersion
-  readonly history: readonly PackedVersion[]
+  readonly history: readonly AnyPacked[]
 }
 
 export interface ListsPage {

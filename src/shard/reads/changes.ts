@@ -29,6 +29,7 @@ import {
 } from '../../base/ids.ts'
 import { rowBytes, type Row, type ScanRange } from '../../storage/engine.ts'
 import { insideRange } from '../../txn/locks.ts'
+import { isOutline, whole } from '../../versions/outline.ts'
 import { timestampOf, unpackVersion } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
@@ -48,7 +49,7 @@ import { isListedSince, ListsPlan, type ChangedKey } from './change-lists.ts'
 import type { ListedKey } from './listed-keys.ts'
 import type { ReadTooOld } from './reads.ts'
 import { decodeHistoryRow } from '../rows/history-rows.ts'
-import { decodeValueRow, isOutline } from '../rows/outlines.ts'
+import { decodeValueRow } from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
 
@@ -141,7 +142,7 @@ export function planChanges(
     const { packed, history } = entry
     if (packed === undefined) continue
     const past = history?.map((row) => row.packed) ?? []
-    frozen.push({ token, key, head: packed, history: past })
+    frozen.push({ token, key, head: whole(packed), history: past })
   }
   return new ChangesPlan(state, filter, since, from, frozen.sort(byPosition))
 }

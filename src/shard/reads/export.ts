@@ -6,6 +6,7 @@
 import type { ByteWriter } from '../../base/bytes.ts'
 import { byPosition, type Position, type Segment } from '../../base/ids.ts'
 import type { Row, ScanRange } from '../../storage/engine.ts'
+import { whole, type AnyVersion } from '../../versions/outline.ts'
 import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
 import { isLiveAt, outlineOf, writeEncodedRow, writeRow } from '../../versions/row-block.ts'
 import type { TokenRange } from '../descriptor.ts'
@@ -23,7 +24,7 @@ export interface ExportHead extends Position {
   /** Whether the head is newer than the snapshot. */
   readonly isNewer: boolean
   /** For a newer head: the version at the snapshot, if the engine may lack it. */
-  readonly past: HistoryVersion | undefined
+  readonly past: HistoryVersion<AnyVersion> | undefined
 }
 
 /** Maximum number of heads per page. It bounds the time for which a page blocks the event loop. */
@@ -49,7 +50,8 @@ export class SnapshotPlan {
     for (const entry of state.heads.dirty()) {
       if (entry.keyspace !== keyspace || entry.token >= range.end) continue
       if (byPosition(entry, from) < 0) continue
-      const { token, key, packed: head } = entry
+      const { token, key } = entry
+      const head = whole(entry.packed)
       if (head === undefined) continue
       const isNewer = timestampOf(head) > at
       this.dirty.push({ token, key, head, isNewer, past: isNewer ? entry.pastAt(at) : undefined })

@@ -1,5 +1,5 @@
 /**
- * The fetch of a read that needs only the outlines of heads (rows/outlines.ts). It keeps few
+ * The fetch of a read that needs only the outlines of heads (versions/outline.ts). It keeps few
  * values, and holds every head itself, so one fetch is enough however small the cache is. A held
  * head is at least as new as the fetch, but may have been superseded since.
  */

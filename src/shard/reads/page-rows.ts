@@ -8,13 +8,8 @@
  */
 import type { Key, KeyspaceId, Position, Segment, Timestamp } from '../../base/ids.ts'
 import { rowBytes, type NeedsValue, type Row, type ScanRange } from '../../storage/engine.ts'
-import {
-  isSimple,
-  timestampOf,
-  unpackVersion,
-  type PackedVersion,
-} from '../../versions/packed-version.ts'
-import { valueBytes } from '../../versions/value-codec.ts'
+import { storedBytes, whole, type AnyPacked, type AnyVersion } from '../../versions/outline.ts'
+import { isSimple, timestampOf, unpackVersion } from '../../versions/packed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import type { ReadRow } from '../messages/request.ts'
 import { type HistoryVersion } from '../rows/history-rows.ts'
@@ -70,12 +65,12 @@ export interface Candidate extends Position {
 }
 
 export interface ScanHead extends Candidate {
-  readonly head: PackedVersion
+  readonly head: AnyPacked
   /**
    * If the head is newer than the scan: the version at the scan's timestamp, if the engine may lack
    * it.
    */
-  readonly past: HistoryVersion | undefined
+  readonly past: HistoryVersion<AnyVersion> | undefined
 }
 
 interface PageLimits {
@@ -210,9 +205,9 @@ export class PageRows {
       }
       this.last = { token: head.token, key: head.key }
       this.lastPosition = head.position
-      if (version?.value === undefined || this.accepts?.(head, version) === false) continue
+      if (version?.value === undefined || this.accepts?.(head, whole(version)) === false) continue
       if (head.position !== undefined) this.positions.push(head.position)
-      const bytes = this.read.keysOnly ? 0 : valueBytes(version.value)
+      const bytes = this.read.keysOnly ? 0 : storedBytes(version)
       this.bytes += head.key.length + (head.position?.length ?? 0) + ROW_BYTES + bytes
       this.rows.push(this.row(head, version))
     }
@@ -235,7 +230,7 @@ export class PageRows {
   }
 
   /** Decodes a head row, which was read with its value unless the page needs none. */
-  decode({ value }: Row, { incarnation }: HeadSource): Version {
+  decode({ value }: Row, { incarnation }: HeadSource): AnyVersion {
     return this.omitsValues
       ? decodeHeadOrOutline(value, incarnation)
       : decodeHead(value, incarnation)
@@ -299,19 +294,19 @@ export class PageRows {
     return lookups.map((head) => this.lookup(head))
   }
 
-  private row({ key, source }: ScanHead, version: Version): ReadRow {
-    const row = readRowOf(this.read.keyspace, key, version, source.incarnation)
-    return this.read.keysOnly ? { ...row, value: undefined } : row
+  private row({ key, source }: ScanHead, version: AnyVersion): ReadRow {
+    const shown = this.read.keysOnly ? { ...version, value: undefined } : whole(version)
+    return readRowOf(this.read.keyspace, key, shown, source.incarnation)
   }
 
-  private versionOf({ head, past, source }: ScanHead): Version | undefined | 'in-engine' {
+  private versionOf({ head, past, source }: ScanHead): AnyVersion | undefined | 'in-engine' {
     if (timestampOf(head) <= this.at) {
       return versionAt(unpackVersion(head, source.incarnation), this.at, source.gcPoint)
     }
     return this.needsLookup(past) ? 'in-engine' : pastVersionAt(past, this.at)
   }
 
-  private needsLookup(past: HistoryVersion | undefined): boolean {
+  private needsLookup(past: HistoryVersion<AnyVersion> | undefined): boolean {
     return this.omitsValues ? past === undefined : needsLookup(past)
   }
 

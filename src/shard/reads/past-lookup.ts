@@ -5,12 +5,13 @@
  */
 import type { KeyspaceId, Position, Segment, Timestamp } from '../../base/ids.ts'
 import type { Row, ScanRange } from '../../storage/engine.ts'
+import { isOutline, type AnyVersion } from '../../versions/outline.ts'
 import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
 import { historyAtOrBelow, largeKey } from '../rows/keys.ts'
-import { decodeValueRow, isOutline } from '../rows/outlines.ts'
+import { decodeValueRow } from '../rows/outlines.ts'
 
 /** @param frozen the version at the timestamp, if the engine's history may lack it */
-export function needsLookup(frozen: HistoryVersion | undefined): boolean {
+export function needsLookup(frozen: HistoryVersion<AnyVersion> | undefined): boolean {
   return frozen === undefined || isOutline(frozen.version)
 }
 
@@ -18,7 +19,7 @@ export function lookupRange(
   segment: Segment,
   keyspace: KeyspaceId,
   place: Position,
-  frozen: HistoryVersion | undefined,
+  frozen: HistoryVersion<AnyVersion> | undefined,
   at: Timestamp,
 ): ScanRange {
   const { token, key } = place
@@ -33,12 +34,13 @@ export function lookupRange(
  * @throws MalformedBytes
  */
 export function lookedUp(
-  frozen: HistoryVersion | undefined,
+  frozen: HistoryVersion<AnyVersion> | undefined,
   row: Row | undefined,
   at: Timestamp,
   incarnation: string,
 ): HistoryVersion | undefined {
   if (frozen === undefined) return newestAtOrBelow(row?.value, at, incarnation)
-  if (!isOutline(frozen.version)) return frozen
-  return { ...frozen, version: decodeValueRow(row?.value, frozen.version.timestamp, incarnation) }
+  const { version, supersededAt } = frozen
+  if (!isOutline(version)) return { version, supersededAt }
+  return { version: decodeValueRow(row?.value, version.timestamp, incarnation), supersededAt }
 }

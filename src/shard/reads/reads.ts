@@ -7,6 +7,7 @@ import { timestamp, type Key, type KeyRef, type Timestamp } from '../../base/ids
 import { tokenOf } from '../../model/token.ts'
 import type { LockHolder } from '../../txn/locks.ts'
 import { committedVersion } from '../state/committed-version.ts'
+import { isOutline, whole, type AnyVersion } from '../../versions/outline.ts'
 import type { Version } from '../../versions/version.ts'
 import type { CommandOf, KeyspaceRules } from '../messages/command.ts'
 import { rangeContains } from '../descriptor.ts'
@@ -14,7 +15,6 @@ import type { HeadEntry } from '../state/head-entry.ts'
 import { readRowOf } from './read-rows.ts'
 import type { Read, ReadRow } from '../messages/request.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
-import { isOutline } from '../rows/outlines.ts'
 import { RowFetch } from './row-fetch.ts'
 import { versionAt, type ShardState } from '../state/shard-state.ts'
 
@@ -77,8 +77,9 @@ export function newestPoints(
   const entries = locateAll(state, read, rules, Infinity, fetched)
   if (!Array.isArray(entries)) return entries
   const { incarnation } = state
-  const rows = entries.map((entry) =>
-    readRowOf(entry.keyspace, entry.key, state.headAt(entry, now), incarnation),
+  const gcPoint = state.gcPoint(read.keyspace)
+  const rows = entries.map(({ keyspace, key, version }) =>
+    readRowOf(keyspace, key, version && whole(versionAt(version, now, gcPoint)), incarnation),
   )
   return { kind: 'rows', rows }
 }
@@ -104,13 +105,13 @@ export function pointsAt(
   for (const entry of entries) {
     const cached = cachedAt(entry, at, gcPoint)
     if (cached !== 'past') {
-      let version: Version | undefined | 'missing' = cached
+      let version: Version | undefined | 'missing'
       if (isOutline(cached)) {
         if (state.heads.hasStranded) return { kind: 'unwritten' }
         fetch ??= new RowFetch(state, { purpose: 'read' })
-        fetch.wantValue(entry, cached!)
-        version = fetched?.foundValue(entry, cached!) ?? 'missing'
-      }
+        fetch.wantValue(entry, cached)
+        version = fetched?.foundValue(entry, cached) ?? 'missing'
+      } else version = cached
       if (version === 'missing') isMissing = true
       else rows.push(readRowOf(keyspace, entry.key, version, state.incarnation))
       continue
@@ -121,7 +122,8 @@ export function pointsAt(
     fetch.wantVersion(keyspace, entry.key, entry.token, at)
     const found = fetched === undefined ? 'missing' : fetched.found(keyspace, entry.key, at)
     if (found === 'missing') isMissing = true
-    else rows.push(readRowOf(keyspace, entry.key, pastVersionAt(found, at), state.incarnation))
+    else
+      rows.push(readRowOf(keyspace, entry.key, whole(pastVersionAt(found, at)), state.incarnation))
   }
   return isMissing ? { kind: 'needs', fetch: fetch! } : { kind: 'rows', rows }
 }
@@ -151,7 +153,7 @@ function cachedAt(
   entry: HeadEntry,
   at: Timestamp,
   gcPoint: Timestamp,
-): Version | undefined | 'past' {
+): AnyVersion | undefined | 'past' {
   const head = entry.version
   if (head === undefined) return undefined
   if (head.timestamp <= at) return versionAt(head, at, gcPoint)
@@ -160,7 +162,10 @@ function cachedAt(
 }
 
 /** What a reader at `at` sees, given the newest history version at or below `at`. */
-export function pastVersionAt(row: HistoryVersion | undefined, at: Timestamp): Version | undefined {
+export function pastVersionAt<V extends AnyVersion>(
+  row: HistoryVersion<V> | undefined,
+  at: Timestamp,
+): V | Version | undefined {
   // The version was superseded before `at` by one that was collected as a head and left no row.
   if (row === undefined || row.supersededAt <= at) return undefined
   return versionAt(row.version, at, timestamp(0))

@@ -9,7 +9,7 @@
  * and the rows that have become dirty since are therefore together at least as new as the fetch
  * itself.
  *
- * A head that is stored with its outline (rows/outlines.ts) arrives as that, unless its value is
+ * A head that is stored with its outline (versions/outline.ts) arrives as that, unless its value is
  * requested. A fetch keeps values only while its owner has room for them. Beyond that it is
  * *partial*: it has the outlines of heads, and may lack versions and ranges.
  */
@@ -18,6 +18,7 @@ import type { Key, KeyRef, KeyspaceId, Timestamp, Token } from '../../base/ids.t
 import { isCompanion } from '../../model/receipts.ts'
 import { rangeAfter, reachedEnd, type NeedsValue, type Row } from '../../storage/engine.ts'
 import type { LockRange } from '../../txn/locks.ts'
+import { isOutline, storedBytes, type AnyVersion, type Outline } from '../../versions/outline.ts'
 import { ownVersion } from '../../versions/packed-version.ts'
 import type { PrunedPage, Version } from '../../versions/version.ts'
 import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
@@ -38,7 +39,6 @@ import {
   excerptOf,
   isOmissible,
   omittedAbove,
-  storedBytes,
   valueBytesIn,
 } from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
@@ -58,12 +58,12 @@ export interface WantedVersion extends HeadPosition {
 
 export interface RangeRow {
   readonly key: Key
-  readonly version: Version
+  readonly version: AnyVersion
 }
 
 /** A head that the fetch holds itself, because the cache may not have it. */
 export interface HeldHead extends HeadPosition {
-  readonly version: Version | undefined
+  readonly version: AnyVersion | undefined
 }
 
 /** Requests the shard's whole conflict log, for a split. */
@@ -124,7 +124,7 @@ export class RowFetch {
   /** The items of `keys` whose values are requested. A `read` requests all. */
   private valueKeys: Set<Buffer> | undefined
   private valueRows: Map<string, Buffer | undefined> | undefined
-  private foundVersions: Map<string, HistoryVersion | undefined> | undefined
+  private foundVersions: Map<string, HistoryVersion<AnyVersion> | undefined> | undefined
   private foundRanges: Map<string, readonly RangeRow[]> | undefined
   private rangesBytes = 0
   private excerpts = 0
@@ -182,7 +182,7 @@ export class RowFetch {
   }
 
   /** Requests the whole version of an outline, for `foundValue`. */
-  wantValue(place: HeadPosition, outline: Version): void {
+  wantValue(place: HeadPosition, outline: Outline): void {
     const { segment, large } = this.state
     const { keyspace, token, key } = place
     const at = outline.timestamp
@@ -244,7 +244,7 @@ export class RowFetch {
   }
 
   /** Passes the heads of a range to `visit` until it returns false. Large values are omitted. */
-  visitRange(range: LockRange, visit: (key: Key, head: Version) => boolean): void {
+  visitRange(range: LockRange, visit: (key: Key, head: AnyVersion) => boolean): void {
     this.wantHeadRows(range, (key, row) =>
       visit(key, this.decodeInRange(row, hasOutline(row) || !this.isLarge(range, row))),
     )
@@ -284,7 +284,8 @@ export class RowFetch {
   keepExcerpts(): void {
     if (this.foundVersions === undefined) return
     for (const [name, found] of this.foundVersions)
-      if (found) this.foundVersions.set(name, { ...found, version: excerptOf(found.version) })
+      if (found && !isOutline(found.version))
+        this.foundVersions.set(name, { ...found, version: excerptOf(found.version) })
   }
 
   hold(head: HeldHead): void {
@@ -301,7 +302,11 @@ export class RowFetch {
   }
 
   /** The result for a version: `missing` if it was not read, undefined if it does not exist. */
-  found(keyspace: KeyspaceId, key: Key, at: Timestamp): HistoryVersion | undefined | 'missing' {
+  found(
+    keyspace: KeyspaceId,
+    key: Key,
+    at: Timestamp,
+  ): HistoryVersion<AnyVersion> | undefined | 'missing' {
     const name = nameOf({ keyspace, key, at })
     const version = this.foundVersions?.get(name)
     return version !== undefined || this.foundVersions?.has(name) === true ? version : 'missing'
@@ -311,7 +316,7 @@ export class RowFetch {
    * The whole version of an outline that is still in the cache; `missing` if it was not read.
    * @throws MalformedBytes if the engine lacked it
    */
-  foundValue({ keyspace, key }: KeyRef, { timestamp: at }: Version): Version | 'missing' {
+  foundValue({ keyspace, key }: KeyRef, { timestamp: at }: Outline): Version | 'missing' {
     const name = nameOf({ keyspace, key, at })
     if (this.valueRows?.has(name) !== true) return 'missing'
     return decodeValueRow(this.valueRows.get(name), at, this.state.incarnation)
@@ -349,7 +354,7 @@ export class RowFetch {
   }
 
   /** @param keepsAll whether to keep a value that the row has */
-  private decodeInRange(row: Buffer, keepsAll: boolean): Version {
+  private decodeInRange(row: Buffer, keepsAll: boolean): AnyVersion {
     return (keepsAll ? decodeHeadOrOutline : decodeOutline)(row, this.state.incarnation)
   }
 
@@ -373,7 +378,10 @@ export class RowFetch {
       const version = row && (isStoredOutline ? decodeHeadOrOutline : decodeHead)(row, incarnation)
       state.heads.fill(place, version, this.madeAt, pins)
       if (purpose === 'outlines')
-        this.hold({ ...place, version: isStoredOutline ? version : version && ownVersion(version) })
+        this.hold({
+          ...place,
+          version: isOutline(version) ? version : version && ownVersion(version),
+        })
     } else if (purpose === 'prefetch') this.cancel()
     else {
       const wantsExcerpt = mayConflict && this.excerpts++ < EXCERPTS_MAX

@@ -2,10 +2,10 @@
 import type { Timestamp } from '../../base/ids.ts'
 import { tokenOf } from '../../model/token.ts'
 import { poppedBytes } from '../../versions/list-access.ts'
+import { isOutline, storedBytes } from '../../versions/outline.ts'
 import { rangeContains } from '../descriptor.ts'
 import type { KeyspaceRules } from '../messages/command.ts'
 import type { ReadRow } from '../messages/request.ts'
-import { isOutline, storedBytes } from '../rows/outlines.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import { versionAt, type ShardState } from '../state/shard-state.ts'
 import { OutlineFetch } from './outline-fetch.ts'
@@ -37,12 +37,12 @@ export function newestSizes(
     }
     const { version } = head
     const seen = version && versionAt(version, now, state.gcPoint(keyspace))
-    const row = readRowOf(keyspace, key, seen, state.incarnation)
     const bytes =
-      pop !== undefined && seen?.value?.type === 'list' && !isOutline(seen)
+      pop !== undefined && !isOutline(seen) && seen?.value?.type === 'list'
         ? poppedBytes(seen.value, pop)
         : seen?.value && (entry?.valueBytes ?? storedBytes(seen))
-    rows.push(bytes === undefined ? row : { ...row, value: { type: 'int', value: BigInt(bytes) } })
+    const value = bytes === undefined ? undefined : ({ type: 'int', value: BigInt(bytes) } as const)
+    rows.push(readRowOf(keyspace, key, seen && { ...seen, value }, state.incarnation))
   }
   if (fetch.filled) return { kind: 'rows', rows }
   fetch.holdCached(cached)

@@ -15,7 +15,7 @@ import { lesserExpiry } from '../../txn/participant.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
 import { NEWEST_RULES, type EvaluationRules } from '../../migrations/shard-entries.ts'
 import { lastChangeOf } from '../../versions/expiry.ts'
-import type { Version } from '../../versions/version.ts'
+import type { AnyVersion } from '../../versions/outline.ts'
 import { isExpired, versionAt, type ShardState } from '../state/shard-state.ts'
 
 export type Validity =
@@ -29,7 +29,7 @@ const VALID: Validity = { kind: 'valid', leastExpiry: NEVER }
 export function validateRead(
   state: ShardState,
   check: ReadCheck,
-  head: Version | undefined,
+  head: AnyVersion | undefined,
   at: Timestamp,
   { datesExpiries }: EvaluationRules = NEWEST_RULES,
 ): Validity {
@@ -88,7 +88,7 @@ export class RangeValidation {
   }
 
   /** Call once for each head in the range, or its outline. Returns false once it has changed. */
-  visit(key: Key, head: Version): boolean {
+  visit(key: Key, head: AnyVersion): boolean {
     if (!this.isScanned(key)) return true
     if (!this.isNotNewer(key, head)) return false
     if (this.mayExpire.has(key)) return true
@@ -101,7 +101,7 @@ export class RangeValidation {
   }
 
   /** Like `visit`, for a head that may have been written since its key was visited. */
-  isNotNewer(key: Key, head: Version): boolean {
+  isNotNewer(key: Key, head: AnyVersion): boolean {
     // This includes a key that has been deleted again, because the range changed in between.
     return head.timestamp <= this.check.readAt || !this.isScanned(key) || this.hasChanged(key)
   }

@@ -5,8 +5,7 @@
  */
 import type { Timestamp } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
-import type { PackedVersion } from '../../versions/packed-version.ts'
-import type { Version } from '../../versions/version.ts'
+import type { AnyPacked, AnyVersion } from '../../versions/outline.ts'
 
 export interface FormerHead {
   /** The engine key of the head row. */
@@ -37,17 +36,17 @@ interface AroundBatch {
 }
 
 const byBatch = new WeakMap<WriteBatch, AroundBatch>()
-const writtenAhead = new WeakSet<Version>()
+const writtenAhead = new WeakSet<AnyVersion>()
 
 /**
  * Lets the version's large row be written ahead. A replay must choose the same versions: if it
  * supersedes one before its batch, it deletes the row that a crash may have left.
  */
-export function mayWriteAhead(version: PackedVersion): void {
+export function mayWriteAhead(version: AnyPacked): void {
   if (typeof version !== 'string') writtenAhead.add(version)
 }
 
-export function isWrittenAhead(version: PackedVersion): boolean {
+export function isWrittenAhead(version: AnyPacked): boolean {
   return typeof version !== 'string' && writtenAhead.has(version)
 }
 

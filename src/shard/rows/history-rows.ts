@@ -13,20 +13,22 @@ import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import type { GatherList } from '../../base/gather-list.ts'
 import type { Timestamp } from '../../base/ids.ts'
 import { BLOB_MIN_BYTES } from '../../storage/engine.ts'
-import { writePacked, type PackedVersion } from '../../versions/packed-version.ts'
+import { whole, type AnyPacked, type AnyVersion } from '../../versions/outline.ts'
+import { writePacked } from '../../versions/packed-version.ts'
 import { readVersion } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import { decodeDelta, isDelta } from './delta-rows.ts'
 import { readTimestamp } from './field-codecs.ts'
 
 /** A superseded version and when it was superseded. */
-export interface HistoryVersion {
-  readonly version: Version
+export interface HistoryVersion<V extends AnyVersion = Version> {
+  readonly version: V
   readonly supersededAt: Timestamp
 }
 
 interface Superseded {
-  readonly version: PackedVersion
+  /** Only a version with a `delta` may be an outline. */
+  readonly version: AnyPacked
   readonly supersededAt: Timestamp
   /** The version's own row, if it is stored as a list delta (delta-rows.ts). */
   readonly delta?: string | undefined
@@ -55,7 +57,7 @@ export function encodeHistoryRow(
   let next = from
   do {
     const { version, supersededAt } = versions[next]!
-    writePacked(writer.varint(supersededAt), version, incarnation)
+    writePacked(writer.varint(supersededAt), whole(version), incarnation)
     next += 1
   } while (
     next < versions.length &&

@@ -1,23 +1,19 @@
 /**
- * The *outline* of a version: everything but the bytes of its value. That is enough to validate a
- * read, to evaluate a condition on the version, and to delete or overwrite it. Code that reads the
- * value of an outline fails an assertion, so it cannot compute a result that differs by replica.
+ * Makes, encodes and decodes outlines (versions/outline.ts). An outline is enough to validate a
+ * read, to evaluate a condition on the version, and to delete or overwrite it.
  *
  * The head row of a large version holds its outline (large-rows.ts), so those operations do not
  * read the value. An entry that has no room for other values makes outlines of them too.
- *
- * An outline may have an *excerpt*: the start of the value, as a conflict's explanation shows it.
  */
-import { AssertionError } from '../../base/assert.ts'
 import { ByteReader, MalformedBytes } from '../../base/bytes.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { isCompanion } from '../../model/receipts.ts'
-import type { PackedVersion } from '../../versions/packed-version.ts'
-import { SIDE_BOUNDS, truncateSide, truncateValue } from '../../versions/truncate-explanation.ts'
-import { valueBytes, withOwnBytes } from '../../versions/value-codec.ts'
+import { OmittedValue, storedBytes, type AnyVersion, type Outline } from '../../versions/outline.ts'
+import { SIDE_BOUNDS, truncateValue } from '../../versions/truncate-explanation.ts'
+import { withOwnBytes } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
 import { FLAG_TOMBSTONE, skipToValue } from '../../versions/version-codec.ts'
-import type { ConflictSide, Version } from '../../versions/version.ts'
+import type { Version } from '../../versions/version.ts'
 import { encodeHeadPointer, hasOutline, outlineIn, type LargeRule } from './large-rows.ts'
 import { decodeHead, encodeHead, versionOfHead } from './rows.ts'
 
@@ -27,22 +23,6 @@ const TYPES: readonly Value['type'][] = ['int', 'string', 'string', 'bytes', 'li
 const ZERO: Value = { type: 'int', value: 0n }
 /** Its encoding. */
 const SMALL_VALUE = Buffer.alloc(9)
-
-class OmittedValue {
-  readonly type: Value['type']
-  readonly bytes: number
-  readonly excerpt: Value | undefined
-
-  constructor(type: Value['type'], bytes: number, excerpt?: Value) {
-    this.excerpt = excerpt
-    this.type = type
-    this.bytes = bytes
-  }
-
-  get value(): never {
-    throw new AssertionError('the value of a version was not loaded')
-  }
-}
 
 /**
  * The size above which an entry may drop a value that it has read, in bytes: 2 KiB. A replica
@@ -63,29 +43,8 @@ export function isOmissible(
   return bytes > omittedAbove(rule) && !isCompanion(keyspace)
 }
 
-export function isOutline(version: PackedVersion | undefined): boolean {
-  return typeof version === 'object' && version.value instanceof OmittedValue
-}
-
-/** Like `valueBytes`, also for an outline; 0 for a tombstone. */
-export function storedBytes({ value }: Pick<Version, 'value'>): number {
-  if (value === undefined) return 0
-  return value instanceof OmittedValue ? value.bytes : valueBytes(value)
-}
-
-export function hasExcerpt({ value }: Version): boolean {
-  return value instanceof OmittedValue && value.excerpt !== undefined
-}
-
-/** A side of a conflict as it is, or if that is an outline, as its truncation would be. */
-export function withExcerpt(side: ConflictSide | undefined): ConflictSide | undefined {
-  if (!(side?.value instanceof OmittedValue)) return side
-  const value = side.value.excerpt ?? side.value.value
-  return { ...truncateSide({ ...side, value: undefined }, SIDE_BOUNDS), value, truncated: true }
-}
-
 /** The outline of a version with its excerpt, or the version if an explanation shows all of it. */
-export function excerptOf(version: Version): Version {
+export function excerptOf(version: Version): AnyVersion {
   const bytes = storedBytes(version)
   if (bytes <= SIDE_BOUNDS.valueBytes) return version
   const excerpt = withOwnBytes(truncateValue(version.value!, SIDE_BOUNDS.valueBytes))
@@ -93,7 +52,7 @@ export function excerptOf(version: Version): Version {
 }
 
 /** The version must have a value. */
-export function withoutValue(version: Version, bytes = storedBytes(version)): Version {
+export function withoutValue(version: AnyVersion, bytes = storedBytes(version)): Outline {
   return { ...version, value: new OmittedValue(version.value!.type, bytes) }
 }
 
@@ -113,7 +72,7 @@ export function valueBytesIn(row: Buffer): number {
  * Decodes a head row that has a value, without that value. The result does not retain the row.
  * @throws MalformedBytes
  */
-export function decodeOutline(row: Buffer, incarnation: string, wantsExcerpt = false): Version {
+export function decodeOutline(row: Buffer, incarnation: string, wantsExcerpt = false): AnyVersion {
   const bytes = valueBytesIn(row)
   if (wantsExcerpt && bytes > SIDE_BOUNDS.valueBytes) return excerptOf(decodeHead(row, incarnation))
   return outlineFrom(row.subarray(0, row.length - bytes + 1), bytes, incarnation)
@@ -123,14 +82,14 @@ export function decodeOutline(row: Buffer, incarnation: string, wantsExcerpt = f
  * Decodes a head row that may be a pointer with an outline.
  * @throws MalformedBytes
  */
-export function decodeHeadOrOutline(row: Buffer, incarnation: string): Version {
+export function decodeHeadOrOutline(row: Buffer, incarnation: string): AnyVersion {
   if (!hasOutline(row)) return decodeHead(row, incarnation)
   const { outline, bytes } = outlineIn(row)
   return outlineFrom(outline, bytes, incarnation)
 }
 
 /** The head row with the pointer and the outline of a version, which may itself be an outline. */
-export function encodeOutlineRow(version: Version, bytes: number, incarnation: string): Buffer {
+export function encodeOutlineRow(version: AnyVersion, bytes: number, incarnation: string): Buffer {
   const row = encodeHead({ ...version, value: ZERO }, incarnation)
   const tagAt = row.length - SMALL_VALUE.length
   row[tagAt] = TYPES.indexOf(version.value!.type)
@@ -152,7 +111,7 @@ export function decodeValueRow(
 }
 
 /** @param start a head row up to and including the tag of its value */
-function outlineFrom(start: Buffer, bytes: number, incarnation: string): Version {
+function outlineFrom(start: Buffer, bytes: number, incarnation: string): Outline {
   const type = TYPES[start.at(-1)!]
   if (type === undefined) throw new MalformedBytes(`unknown value tag ${start.at(-1)}`)
   const head = decodeHead(Buffer.concat([start.subarray(0, -1), SMALL_VALUE]), incarnation)

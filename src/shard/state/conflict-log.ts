@@ -15,6 +15,7 @@
  */
 import type { Key, KeyRef, KeyspaceId, Segment, ShardId } from '../../base/ids.ts'
 import { LazyMap } from '../../base/lazy-map.ts'
+import type { AnyVersion } from '../../versions/outline.ts'
 import { hasEnded } from '../../versions/record-end.ts'
 import type { Version } from '../../versions/version.ts'
 import type { Row } from '../../storage/engine.ts'
@@ -137,7 +138,7 @@ export class ConflictLog {
   }
 
   /** Drops the records of a key that have ended by the GC point `point`. */
-  collect(key: KeyRef, head: Version | undefined, point: number): void {
+  collect(key: KeyRef, head: AnyVersion | undefined, point: number): void {
     const owner = this.keys.get(nameOf(key))
     if (owner === undefined) return
     this.dropAll((place) => place.owner === owner && hasEnded(place, head, point))

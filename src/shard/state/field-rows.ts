@@ -5,6 +5,13 @@
 import type { KeyRef, Segment, Timestamp } from '../../base/ids.ts'
 import { LazyMap } from '../../base/lazy-map.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
+import {
+  isOutline,
+  storedBytes,
+  whole,
+  type AnyVersion,
+  type Outline,
+} from '../../versions/outline.ts'
 import { unpackVersion } from '../../versions/packed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import { elementCount } from '../../versions/indexes/overflow-rows.ts'
@@ -13,7 +20,6 @@ import { changeRows, type RowChange } from '../rows/index-batches.ts'
 import type { FieldIndexWriter, HeadFields, IndexWriter } from '../rows/index-writer.ts'
 import type { IndexTable } from '../rows/index-rows.ts'
 import { headKey, type HeadPosition } from '../rows/keys.ts'
-import { isOutline, storedBytes } from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
 import type { DirtyHistory, HeadEntry } from './head-entry.ts'
 
@@ -53,7 +59,7 @@ export class FieldRows {
   private readonly segment: Segment
   private readonly incarnation: string
   /** Collected documents that a pending head has replaced. They leave no history. */
-  private readonly collected = new LazyMap<HeadEntry, Version>()
+  private readonly collected = new LazyMap<HeadEntry, AnyVersion>()
   /** The rows of the dirty heads that queries have passed since the last batch. */
   private readonly extracted = new LazyMap<FieldIndexWriter, Map<HeadEntry, Extracted>>()
 
@@ -63,7 +69,7 @@ export class FieldRows {
   }
 
   /** Call when a head that has expired and been collected is overwritten. */
-  replacesCollected(entry: HeadEntry, head: Version): void {
+  replacesCollected(entry: HeadEntry, head: AnyVersion): void {
     if (head.value?.type === 'json' && !this.collected.has(entry)) this.collected.set(entry, head)
   }
 
@@ -75,14 +81,15 @@ export class FieldRows {
     superseded: readonly DirtyHistory[],
   ): void {
     if (indexes.length === 0) return
-    const { isNew, version } = entry
+    const { isNew } = entry
+    const version = whole(entry.version)
     const { size, byteSize } = batch
     const stored = isNew
       ? this.collected.get(entry)
       : unpackVersion(superseded[0]!.packed, this.incarnation)
     // Without the former value, all rows of the head are put.
     const former = isOutline(stored) ? undefined : stored
-    if (former !== stored) this.unindexLater(batch, indexes, entry, stored!)
+    if (isOutline(stored)) this.unindexLater(batch, indexes, entry, stored, version)
     const added = indexes.filter((index) =>
       changeRows(batch, this.change(index, entry, former, version)),
     )
@@ -94,10 +101,11 @@ export class FieldRows {
   private unindexLater(
     batch: WriteBatch,
     indexes: readonly FieldIndexWriter[],
-    { keyspace, token, key, isNew, version }: HeadEntry,
-    outline: Version,
+    { keyspace, token, key, isNew }: HeadEntry,
+    outline: Outline,
+    version: Version | undefined,
   ): void {
-    if (outline.value?.type !== 'json') return
+    if (outline.value.type !== 'json') return
     unindexAfter(batch, {
       key: headKey(this.segment, keyspace, token, key),
       at: outline.timestamp,
@@ -158,7 +166,7 @@ export class FieldRows {
       const { timestamp } = entry
       let found = known.get(entry)
       if (found === undefined || found.timestamp !== timestamp) {
-        const { rows } = index.fieldsOf(entry.key, entry.version)
+        const { rows } = index.fieldsOf(entry.key, whole(entry.version))
         if (rows.length > USUAL_ROWS) {
           for (const fields of rows) this.extractedBytes += fields.length + STRING_BYTES
           if (this.extractedBytes > EXTRACTED_BYTES_MAX) return rows

@@ -30,7 +30,7 @@ import {
   type Timestamp,
   type Token,
 } from '../../base/ids.ts'
-import type { Version } from '../../versions/version.ts'
+import type { AnyVersion } from '../../versions/outline.ts'
 import { rangeContains, type TokenRange } from '../descriptor.ts'
 import type { HeadEntry } from './head-entry.ts'
 import { readKey, readMember, readTimestamp } from '../rows/field-codecs.ts'
@@ -120,7 +120,7 @@ export function partOfGarbageList(bytes: Buffer, range: TokenRange): Buffer | un
 /**
  * When to check a head next, after `after`. Undefined if the head stays until it is overwritten.
  */
-export function dueOfHead(version: Version, after: Timestamp): Timestamp | undefined {
+export function dueOfHead(version: AnyVersion, after: Timestamp): Timestamp | undefined {
   const { expiry, value } = version
   // A value that expired before it was committed is equivalent to a tombstone.
   if (value === undefined || (expiry !== 0 && expiry <= version.timestamp)) return version.timestamp

@@ -25,9 +25,9 @@ import {
 } from '../../base/ids.ts'
 import type { NeedsValue, Row } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
-import type { Version } from '../../versions/version.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
 import { elementCount } from '../../versions/indexes/overflow-rows.ts'
+import { isOutline, storedBytes, type AnyVersion } from '../../versions/outline.ts'
 import { deleteFieldRows, fieldRowsOf, type HeadRows } from './field-rows.ts'
 import type { HeadCache } from './head-cache.ts'
 import type { HeadEntry } from './head-entry.ts'
@@ -50,7 +50,7 @@ import {
 } from '../rows/keys.ts'
 import type { IndexWriter } from '../rows/index-writer.ts'
 import { hasOutline, pointerBy, type LargeRule } from '../rows/large-rows.ts'
-import { decodeHeadOrOutline, isOutline, storedBytes, withoutValue } from '../rows/outlines.ts'
+import { decodeHeadOrOutline, withoutValue } from '../rows/outlines.ts'
 
 /** The earliest due time is unknown until a sweep has read the lists. */
 const UNKNOWN = timestamp(0)
@@ -73,7 +73,7 @@ interface Shard {
   collectedBytes: number
   readonly newestTimestamp: Timestamp
   gcPoint(keyspace: KeyspaceId): Timestamp
-  isCollected(keyspace: KeyspaceId, head: Version): boolean
+  isCollected(keyspace: KeyspaceId, head: AnyVersion): boolean
   meanRowBytes(keyspace: KeyspaceId): number
 }
 
@@ -93,7 +93,7 @@ interface ListedHead {
 
 /** A head without the bytes of its value, because a sweep may cover thousands of large values. */
 interface HeadOutline {
-  readonly version: Version | undefined
+  readonly version: AnyVersion | undefined
   readonly timestamp: Timestamp | undefined
   readonly valueBytes: number
   readonly fieldRows: readonly HeadRows[]
@@ -154,7 +154,7 @@ export class Sweep {
   }
 
   /** The rows that a head has in field indexes. A head that is read as an outline has none. */
-  fieldRowsOf(index: IndexWriter | undefined, key: Key, head: Version): readonly HeadRows[] {
+  fieldRowsOf(index: IndexWriter | undefined, key: Key, head: AnyVersion): readonly HeadRows[] {
     if (isOutline(head)) return []
     const found = fieldRowsOf(index, { keyspace: this.keyspace, key }, head)
     for (const { rows } of found) this.fieldRows += elementCount(rows)

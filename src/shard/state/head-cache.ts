@@ -6,8 +6,8 @@
  * Superseded versions stay attached to their key's entry in the same way, until the engine has
  * written their history rows.
  *
- * A clean head may be an outline (rows/outlines.ts), and so may the oldest superseded version of a
- * dirty one. Readers take its value from its large row. An outline whose value is not in such a
+ * A clean head may be an outline (versions/outline.ts), and so may the oldest superseded version of
+ * a dirty one. Readers take its value from its large row. An outline whose value is not in such a
  * row, or whose row is being deleted, is *stranded*. That lasts until the end of the log entry if
  * it stays the head, and otherwise until its batch is written.
  *
@@ -20,12 +20,13 @@ import { LazyMap, LazySet } from '../../base/lazy-map.ts'
 import { assert } from '../../base/assert.ts'
 import { partitionPoint } from '../../base/binary-search.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
+import { isOutline, type AnyVersion, type Outline } from '../../versions/outline.ts'
 import { CHUNK_BYTES } from '../../versions/types/list-chunks.ts'
 import type { Version } from '../../versions/version.ts'
 import type { PlannedDelta } from '../rows/delta-rows.ts'
 import { HISTORY_ROW_BYTES } from '../rows/history-rows.ts'
 import { type HeadPosition } from '../rows/keys.ts'
-import { isOutline, withoutValue } from '../rows/outlines.ts'
+import { withoutValue } from '../rows/outlines.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
 import {
   FROM_ENGINE,
@@ -245,7 +246,7 @@ export class HeadCache {
    * Returns the key's entry, creating it from `version` if needed. `version` must be the engine's
    * head or its outline, with nothing applied since it was read.
    */
-  ensure(place: HeadPosition, version: Version): HeadEntry {
+  ensure(place: HeadPosition, version: AnyVersion): HeadEntry {
     const { keyspace, key } = place
     const present = this.get(keyspace, key)
     // The new outline may have an excerpt.
@@ -271,7 +272,7 @@ export class HeadCache {
     this.grow(entry, entry.headBytes - headBytes)
   }
 
-  private setOutline(entry: HeadEntry, outline: Version): void {
+  private setOutline(entry: HeadEntry, outline: Outline): void {
     const { headBytes } = entry
     entry.setOutline(outline)
     this.grow(entry, entry.headBytes - headBytes)
@@ -283,22 +284,22 @@ export class HeadCache {
    * Inserts a head that was read from the engine, unless apply may have changed the key since the
    * read started. It may be the outline of a version that has a large row.
    */
-  fill(place: HeadPosition, version: Version | undefined, beganAt: number, pin: boolean): void {
+  fill(place: HeadPosition, version: AnyVersion | undefined, beganAt: number, pin: boolean): void {
     // The replica was closed while the read was in flight.
     if (this.closed) return
     const { keyspace, key } = place
     const present = this.get(keyspace, key)
     if (present !== undefined) {
       if (pin) this.pin(present)
-      if (present.isOutline && present.timestamp === version?.timestamp)
-        if (!isOutline(version)) this.restoreValue(present, version!)
+      if (present.isOutline && version !== undefined && present.timestamp === version.timestamp)
+        if (!isOutline(version)) this.restoreValue(present, version)
       return
     }
     // An entry that changed after the read started has been evicted. It may have been this key's,
     // so the result may be stale.
     if (this.evictedChange > beganAt) return
     const entry = this.insert(place)
-    if (isOutline(version)) entry.setOutline(version!)
+    if (isOutline(version)) entry.setOutline(version)
     else if (version !== undefined) entry.setHead(version, false)
     this.grow(entry, entry.headBytes)
     if (pin) this.pin(entry)
@@ -308,7 +309,7 @@ export class HeadCache {
   adopt(head: StoredHead): void {
     if (this.has(head.keyspace, head.key)) return
     const entry = this.insert(head)
-    if (isOutline(head.packed)) entry.setOutline(head.packed as Version)
+    if (isOutline(head.packed)) entry.setOutline(head.packed)
     else entry.setPacked(head.packed, head.valueBytes)
     entry.wasSent = true
     this.grow(entry, entry.headBytes)

@@ -4,6 +4,13 @@
  */
 import type { Key, KeyspaceId, Timestamp, Token } from '../../base/ids.ts'
 import {
+  isOutline,
+  storedBytes,
+  type AnyPacked,
+  type AnyVersion,
+  type Outline,
+} from '../../versions/outline.ts'
+import {
   isSimple,
   packedBytes,
   packVersion,
@@ -17,7 +24,6 @@ import type { Version } from '../../versions/version.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import { type HeadPosition } from '../rows/keys.ts'
 import type { Pointer } from '../rows/large-rows.ts'
-import { isOutline, storedBytes } from '../rows/outlines.ts'
 
 /** The `sequence` of a change that is not yet in a write batch. */
 export const PENDING = -1
@@ -29,16 +35,16 @@ export const HISTORY_BYTES = 80
 
 /** A head as the engine has it. */
 export interface StoredHead extends HeadPosition {
-  readonly packed: PackedVersion
+  readonly packed: AnyPacked
   /** Encoded size of its value; 0 = it has none. */
   readonly valueBytes: number
 }
 
 /** A superseded version that the engine may not have yet. */
 export interface DirtyHistory {
-  readonly packed: PackedVersion
+  readonly packed: AnyPacked
   /** The version that superseded it. */
-  readonly successor: PackedVersion
+  readonly successor: AnyPacked
   /** Its history row, if it is stored as a list delta. */
   readonly delta: string | undefined
   /** Estimated size in memory. */
@@ -96,7 +102,7 @@ export class HeadEntry implements HeadPosition {
   /** The cache's change counter when this entry last changed. */
   changed = 0
   /** The head; undefined = the key has none. */
-  packed: PackedVersion | undefined = undefined
+  packed: AnyPacked | undefined = undefined
   /** Whether the head is an outline. To ask `packed` would cost each write a CPU cache miss. */
   isOutline = false
   private readonly incarnation: string
@@ -110,7 +116,7 @@ export class HeadEntry implements HeadPosition {
   }
 
   /** The head; undefined = the key has none. */
-  get version(): Version | undefined {
+  get version(): AnyVersion | undefined {
     return this.packed === undefined ? undefined : unpackVersion(this.packed, this.incarnation)
   }
 
@@ -132,10 +138,10 @@ export class HeadEntry implements HeadPosition {
    * The version of which only the outline is in memory, if there is one. It is or was the engine's
    * head, so it is the entry's oldest.
    */
-  get outline(): Version | undefined {
-    if (this.past === undefined) return this.isOutline ? (this.packed as Version) : undefined
+  get outline(): Outline | undefined {
+    if (this.past === undefined) return this.isOutline ? (this.packed as Outline) : undefined
     const oldest = this.past[0]!.packed
-    return isOutline(oldest) ? (oldest as Version) : undefined
+    return isOutline(oldest) ? oldest : undefined
   }
 
   /** Superseded versions that the engine may lack, oldest first. */
@@ -153,13 +159,13 @@ export class HeadEntry implements HeadPosition {
   /** Makes a packed version the head, and discards the previous one. */
   setPacked(packed: PackedVersion, encodedValueBytes: number): void {
     this.packed = packed
-    this.isOutline = isOutline(packed)
+    this.isOutline = false
     this.valueBytes = encodedValueBytes
     this.headBytes = packedBytes(packed, encodedValueBytes)
   }
 
-  /** Makes an outline the head (rows/outlines.ts), and discards the previous one. */
-  setOutline(outline: Version): void {
+  /** Makes an outline the head (versions/outline.ts), and discards the previous one. */
+  setOutline(outline: Outline): void {
     this.packed = outline
     this.isOutline = true
     this.valueBytes = storedBytes(outline)
@@ -202,7 +208,7 @@ export class HeadEntry implements HeadPosition {
     return bytes
   }
 
-  private supersede(successor: PackedVersion): void {
+  private supersede(successor: AnyPacked): void {
     const bytes = HISTORY_BYTES + this.headBytes
     const past = { packed: this.packed!, successor, delta: undefined, bytes, sequence: PENDING }
     if (this.past === undefined) this.past = [past]
@@ -213,7 +219,7 @@ export class HeadEntry implements HeadPosition {
    * The newest version in `history` at or below `at`. This is a binary search, because a hot key
    * has thousands.
    */
-  pastAt(at: number): HistoryVersion | undefined {
+  pastAt(at: number): HistoryVersion<AnyVersion> | undefined {
     const { history = [] } = this
     let low = 0
     let high = history.length

@@ -13,6 +13,7 @@ import {
 } from '../../base/ids.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import { PreparedTransactions } from '../../txn/participant.ts'
+import type { AnyVersion } from '../../versions/outline.ts'
 import { plainClock } from '../../versions/version-codec.ts'
 import type { Predecessor, Version } from '../../versions/version.ts'
 import { ClosedTimestamps } from './closed-timestamps.ts'
@@ -194,7 +195,7 @@ export class ShardState {
   }
 
   /** Whether this head has been garbage-collected. */
-  isCollected(keyspace: KeyspaceId, head: Version): boolean {
+  isCollected(keyspace: KeyspaceId, head: AnyVersion): boolean {
     return isCollected(head, this.gcPoint(keyspace))
   }
 
@@ -204,7 +205,7 @@ export class ShardState {
   }
 
   /** The key's newest version as a command or reader at `at` sees it. */
-  headAt(entry: HeadEntry, at: Timestamp): Version | undefined {
+  headAt(entry: HeadEntry, at: Timestamp): AnyVersion | undefined {
     const { version } = entry
     return version === undefined ? undefined : versionAt(version, at, this.gcPoint(entry.keyspace))
   }
@@ -294,16 +295,16 @@ interface SplitOffParts {
  * A head as seen at `at`. From its expiry on, a version *is* a tombstone with the same timestamp
  * and clock. A tombstone no longer exists once the GC point has passed it.
  */
-export function versionAt(
-  version: Version,
+export function versionAt<V extends AnyVersion>(
+  version: V,
   at: Timestamp,
   gcPoint: Timestamp,
-): Version | undefined {
+): V | Version | undefined {
   if (isCollected(version, gcPoint)) return undefined
   return isExpired(version, at) ? { ...version, value: undefined } : version
 }
 
-export function isExpired(version: Version, at: Timestamp): boolean {
+export function isExpired(version: AnyVersion, at: Timestamp): boolean {
   return version.value !== undefined && version.expiry !== 0 && version.expiry <= at
 }
 
@@ -311,7 +312,7 @@ export function isExpired(version: Version, at: Timestamp): boolean {
  * Whether a head has been garbage-collected: it was deleted, or both written and expired, at or
  * below the GC point.
  */
-export function isCollected(version: Version, gcPoint: Timestamp): boolean {
+export function isCollected(version: AnyVersion, gcPoint: Timestamp): boolean {
   if (version.timestamp > gcPoint) return false
   return version.value === undefined || (version.expiry !== 0 && version.expiry <= gcPoint)
 }

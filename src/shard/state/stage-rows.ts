@@ -5,6 +5,7 @@
 import { assert } from '../../base/assert.ts'
 import { NEVER, type KeyspaceId } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
+import { isOutline, storedBytes, whole } from '../../versions/outline.ts'
 import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
 import { copyAhead, isWrittenAhead, putAhead } from '../rows/around-batch.ts'
 import type { IndexWriter } from '../rows/index-writer.ts'
@@ -23,7 +24,7 @@ import {
   pointerBy,
   type Pointer,
 } from '../rows/large-rows.ts'
-import { encodeOutlineRow, isOutline, omittedAbove, storedBytes } from '../rows/outlines.ts'
+import { encodeOutlineRow, omittedAbove } from '../rows/outlines.ts'
 import { encodeHead, encodeHeadInParts } from '../rows/rows.ts'
 import type { DirtyHistory, HeadEntry } from './head-entry.ts'
 import { encodeMeta } from './meta-row.ts'
@@ -70,7 +71,8 @@ export function stageRows(
 }
 
 function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): PackedVersion {
-  const { keyspace, token, key, packed: version } = entry
+  const { keyspace, token, key } = entry
+  const version = whole(entry.packed)
   assert(version !== undefined, 'a written head has no version')
   const rowKey = headKey(state.segment, keyspace, token, key)
   const { loadedAt } = entry

@@ -103,7 +103,7 @@ export const APPLY_STEPS: MutantGroup = {
       STEPS,
       [
         'shard/state/field-rows.ts',
-        'if (former !== stored) this.unindexLater',
+        'if (isOutline(stored)) this.unindexLater',
         'if (false) this.unindexLater',
       ],
     ),

@@ -196,7 +196,7 @@ export const CLIENTS: MutantGroup = {
       name: 'read-back-ignores-merge',
       rule: 'reading back a write returns the result of its merge',
       where: 'src/client/api/transactions/overlay.ts',
-      find: "return 'version' in evaluation ? evaluation.version : this.apply(operation, current)",
+      find: "return 'version' in evaluation ? whole(evaluation.version) : this.apply(operation, current)",
       put: 'return this.apply(operation, current)',
       caughtBy: { tests: [READ_BACK] },
     },

@@ -97,8 +97,8 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       name: 'rejected-merge-is-free',
       rule: 'a rejected merge counts toward the parse budget',
       where: 'src/shard/evaluation/evaluate-operation.ts',
-      find: 'context.parsedBytes += parsedBytesOf(result.explanation, policy)',
-      put: '',
+      find: '} = result\n      context.parsedBytes += parsedBytesOf(explanation, input)',
+      put: '} = result',
       caughtBy: { tests: [SHARD] },
     },
     {

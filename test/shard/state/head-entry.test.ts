@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import * as fc from 'fast-check'
 import { keyOfText, timestamp, token } from '../../../src/base/ids.ts'
-import { isOutline, withoutValue } from '../../../src/shard/rows/outlines.ts'
+import { withoutValue } from '../../../src/shard/rows/outlines.ts'
 import { HeadCacheBudget } from '../../../src/shard/state/head-cache-budget.ts'
 import { HeadCache } from '../../../src/shard/state/head-cache.ts'
 import { HeadEntry, type DirtyHistory } from '../../../src/shard/state/head-entry.ts'
+import { isOutline } from '../../../src/versions/outline.ts'
 import { packVersion, timestampOf } from '../../../src/versions/packed-version.ts'
 import type { Version } from '../../../src/versions/version.ts'
 import { holds } from '../../versions/support.ts'
@@ -146,7 +147,7 @@ describe('a head entry', () => {
     writeOverDelta: (entry) => entry.setHeadOverDelta(whole, 'delta', 5),
     load: (entry) => entry.loadHead(packed(whole) as string, 2000),
     omit: (entry) => entry.setOutline(outline),
-    receiveOutline: (entry) => entry.setPacked(outline, 2000),
+    receive: (entry) => entry.setPacked(packed(whole), 2000),
   }
 
   it('knows whether its head is an outline after any two changes', () => {

@@ -30,6 +30,7 @@ import {
   type ListBounds,
 } from '../../../versions/list-access.ts'
 import { editedVersion, editValue } from '../../../versions/operations.ts'
+import { whole } from '../../../versions/outline.ts'
 import { LIST, listLength } from '../../../versions/types/list.ts'
 import type { Scalar, Value } from '../../../versions/value.ts'
 import type { Version } from '../../../versions/version.ts'
@@ -247,7 +248,7 @@ export class Overlay {
       write.pinned = [operation, ...guard, ...guard]
     }
     // A rejected write reads back as it was given, and the commit explains the rejection.
-    return 'version' in evaluation ? evaluation.version : this.apply(operation, current)
+    return 'version' in evaluation ? whole(evaluation.version) : this.apply(operation, current)
   }
 
   /** The operation that must follow a conflicting write for `evaluation` to be its result. */
