@@ -115,6 +115,20 @@ describe('documents in a shard', () => {
     })
   }
 
+  it('are deferred alike by a replica that has only an excerpt of the stored one', async () => {
+    const first = shard.entry(single(put('doc', doc(LARGE))))
+    const creations = times(3, () => single(put('doc', doc(LARGE), { ifAbsent: true })))
+    const late = shard.entry(...creations, single(patch()))
+    for (const keptBytes of [Infinity, 0]) {
+      const replica = new JoinedReplica(8 << 20, outlined(2048))
+      await replica.apply(decodeBatch(first))
+      await replica.restart()
+      replica.limits = { ...replica.limits, keptBytes }
+      const kinds = (await replica.apply(decodeBatch(late))).map(kindOf)
+      assert.deepEqual(kinds, [...times(3, () => 'CONFLICT'), 'deferred'])
+    }
+  })
+
   it('are deferred alike by a follower that has cached nothing', () => {
     shard.one(single(put('doc', doc(LARGE))))
     shard.run(...times(8, () => single(patch())))

@@ -102,6 +102,14 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       caughtBy: { tests: [SHARD] },
     },
     {
+      name: 'excerpt-counts-as-parsed',
+      rule: 'a document counts toward the parse budget in full, also if its value is omitted',
+      where: 'src/shard/evaluation/evaluate-operation.ts',
+      find: 'textBytes(current)',
+      put: 'textBytes(theirs)',
+      caughtBy: { tests: [SHARD] },
+    },
+    {
       name: 'transaction-parses-without-bound',
       rule: 'a transaction parses at most its size limit',
       where: 'src/shard/evaluation/transaction-work.ts',
