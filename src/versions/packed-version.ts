@@ -10,10 +10,13 @@
  */
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
-import type { AnyPacked, AnyVersion } from './outline.ts'
+import { storedBytes, type AnyPacked, type AnyVersion } from './outline.ts'
+import { INT_BYTES, TAG_INT } from './types/int.ts'
+import { TAG_JSON } from './types/json.ts'
 import { ARRAY_ELEMENTS_MAX } from './types/list-chunks.ts'
 import { listLength } from './types/list.ts'
-import { valueBytes, withOwnBytes } from './value-codec.ts'
+import { SCALARS_BY_TAG } from './types/scalars.ts'
+import { withOwnBytes } from './value-codec.ts'
 import {
   areSimpleFlags,
   FLAG_AUTHOR,
@@ -27,6 +30,13 @@ import type { Version } from './version.ts'
 
 export type PackedVersion = string | Version
 
+/** A head in the form in which it is cached. */
+export interface PackedHead {
+  readonly packed: AnyPacked
+  /** Encoded size of its value; 0 = it has none. */
+  readonly valueBytes: number
+}
+
 /**
  * A value is large if its encoding exceeds this many bytes, or if it is a list of more than
  * `ARRAY_ELEMENTS_MAX` elements.
@@ -39,22 +49,44 @@ const DECODED_BYTES = 400
 const scratch = new ByteWriter(2 * VALUE_BYTES_MAX)
 
 /** Packs a version. The result does not retain a larger request or log entry. */
-export function packVersion(version: Version, incarnation: string): PackedVersion {
-  if (isLarge(version)) return ownVersion(version)
+export function packVersion(
+  version: Version,
+  incarnation: string,
+  valueBytes = storedBytes(version),
+): PackedVersion {
+  if (isLarge(version, valueBytes)) return ownVersion(version)
   writeVersion(scratch.reset(), version, incarnation)
   return scratch.asLatin1()
 }
 
 /** Like `packVersion`, for a version that was decoded from `encoded`. */
 export function packEncoded(version: Version, encoded: Buffer): PackedVersion {
-  const staysDecoded = version.chainBytes !== undefined || isLarge(version)
+  const staysDecoded = version.chainBytes !== undefined || isLarge(version, storedBytes(version))
   return staysDecoded ? ownVersion(version) : encoded.toString('latin1')
 }
 
-function isLarge({ value }: Version): boolean {
-  if (value === undefined) return false
-  if (value.type === 'list' && listLength(value) > ARRAY_ELEMENTS_MAX) return true
-  return valueBytes(value) > VALUE_BYTES_MAX
+/**
+ * The size of the value of an encoded version that can be packed without decoding it: a simple one
+ * whose value is small, and not a list. Otherwise 0, also if it is longer or shorter than it says.
+ * @throws MalformedBytes
+ */
+export function simpleValueBytes(encoded: Buffer): number {
+  const reader = new ByteReader(encoded)
+  const flags = reader.u8()
+  if (!areSimpleFlags(flags)) return 0
+  reader.u64be()
+  if ((flags & FLAG_AUTHOR) !== 0) reader.skip(reader.varint())
+  if ((flags & FLAG_RECREATED) !== 0) reader.varint()
+  const bytes = reader.remaining
+  const tag = reader.u8()
+  if (bytes > VALUE_BYTES_MAX || (SCALARS_BY_TAG[tag] === undefined && tag !== TAG_JSON)) return 0
+  const length = tag === TAG_INT ? INT_BYTES : reader.varint()
+  return length === reader.remaining ? bytes : 0
+}
+
+function isLarge({ value }: Version, valueBytes: number): boolean {
+  if (valueBytes > VALUE_BYTES_MAX) return true
+  return value?.type === 'list' && listLength(value) > ARRAY_ELEMENTS_MAX
 }
 
 /** A copy of the version that is safe to keep decoded in memory; see `withOwnBytes`. */

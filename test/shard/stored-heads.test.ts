@@ -10,6 +10,7 @@ import {
   KEYSPACE,
   LIMITS,
   operationId,
+  ORDERED,
   outlined,
   put,
   remove,
@@ -61,6 +62,22 @@ class Pair {
 
 describe('the stored heads of an entry', () => {
   for (const isAlike of [true, false]) {
+    it('are read once for each keyspace that has the key', () => {
+      const pair = new Pair()
+      const { leader } = pair
+      const writes = ['a', 'b', 'b'].flatMap((name) =>
+        [KEYSPACE, ORDERED].map((keyspace) => put(name, 'old', { keyspace })),
+      )
+      pair.write(...writes)
+      pair.restart()
+      const batch = decodeBatch(
+        leader.entry(...writes.map((each, i) => write(operationId(100 + i), each))),
+      )
+      const fetch = leader.machine.missingHeads(batch)!
+      assert.equal(new Set(fetch.keys.map((key) => key.toString('hex'))).size, 4)
+      assert.equal(fetch.keys.length, 4)
+    })
+
     it(`include outlines, which a follower ${isAlike ? 'takes' : 'with the value in its head row ignores'}`, () => {
       const pair = new Pair()
       pair.leader.machine.storeLargeAs(outlined(1000))

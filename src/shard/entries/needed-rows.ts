@@ -238,8 +238,9 @@ class RowSearch implements CommandVisitor {
     if (this.fetched?.conflicts?.found === undefined) this.isMissing = true
   }
 
-  /** False if the cache has all that any operation needs of the head. */
+  /** False if the leader has sent the head, or the cache has all that any operation needs of it. */
   private mayLack({ keyspace, key }: KeyRef): boolean {
+    if (this.received?.has(keyspace, key) === true) return false
     const entry = this.state.heads.get(keyspace, key)
     return entry === undefined || this.state.lacksValue(entry)
   }
@@ -262,7 +263,7 @@ class RowSearch implements CommandVisitor {
 
   private head(place: KeyRef, need: HeadNeed, mayConflict = false): void {
     const { keyspace, key } = place
-    if (!this.lacks(place, need) || this.received?.has(keyspace, key) === true) return
+    if (!this.lacks(place, need)) return
     const rules = this.rules(keyspace)
     const keyBytes = keyBytesIn(keyspace, this.batch.limits.keyBytes)
     if (rules === undefined || key.length < 1 || key.length > keyBytes) return

@@ -13,13 +13,13 @@
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import { token, type Key, type KeyRef, type KeyspaceId, type OperationId } from '../../base/ids.ts'
 import { isOutline, storedBytes, type AnyPacked } from '../../versions/outline.ts'
-import { packEncoded, timestampOf } from '../../versions/packed-version.ts'
+import { timestampOf } from '../../versions/packed-version.ts'
 import type { CommandVisitor } from '../commands/definition.ts'
 import { definitionOf } from '../commands/index.ts'
 import type { Batch } from '../messages/command.ts'
 import { readKey, readKeyspace } from '../rows/field-codecs.ts'
 import { pointerBy } from '../rows/large-rows.ts'
-import { decodeHeadOrOutline, encodeOutlineRow } from '../rows/outlines.ts'
+import { encodeOutlineRow, packHead } from '../rows/outlines.ts'
 import { encodeHead } from '../rows/rows.ts'
 import type { HeadEntry, StoredHead } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
@@ -128,15 +128,8 @@ export function decodeStoredHeads(bytes: Uint8Array, incarnation: string): Store
     const keyspace = readKeyspace(reader)
     const keyToken = token(reader.u32be())
     const key = readKey(reader)
-    const row = reader.bytes()
-    const version = decodeHeadOrOutline(row, incarnation)
-    heads.push({
-      keyspace,
-      key,
-      token: keyToken,
-      packed: isOutline(version) ? version : packEncoded(version, row),
-      valueBytes: storedBytes(version),
-    })
+    const { packed, valueBytes } = packHead(reader.bytes(), incarnation, true)
+    heads.push({ keyspace, key, token: keyToken, packed, valueBytes })
   }
   return new StoredHeads(heads)
 }

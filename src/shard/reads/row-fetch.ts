@@ -19,7 +19,7 @@ import { isCompanion } from '../../model/receipts.ts'
 import { rangeAfter, reachedEnd, type NeedsValue, type Row } from '../../storage/engine.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import { isOutline, storedBytes, type AnyVersion, type Outline } from '../../versions/outline.ts'
-import { ownVersion } from '../../versions/packed-version.ts'
+import { ownVersion, unpackVersion } from '../../versions/packed-version.ts'
 import type { PrunedPage, Version } from '../../versions/version.ts'
 import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
 import {
@@ -39,9 +39,9 @@ import {
   excerptOf,
   isOmissible,
   omittedAbove,
+  packHead,
   valueBytesIn,
 } from '../rows/outlines.ts'
-import { decodeHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
 
 export interface FetchRange extends KeyBounds {
@@ -121,6 +121,8 @@ export class RowFetch {
   /** Most fetches have no other row, so this head needs no name in `wanted`. */
   private firstHead: HeadPosition | undefined
   private wanted: Set<string> | undefined
+  /** The first keyspace in which each other head is wanted. A name would have to be hashed. */
+  private wantedHeads: Map<Key, KeyspaceId> | undefined
   /** The items of `keys` whose values are requested. A `read` requests all. */
   private valueKeys: Set<Buffer> | undefined
   private valueRows: Map<string, Buffer | undefined> | undefined
@@ -172,7 +174,7 @@ export class RowFetch {
     const place = { keyspace, key, token }
     if (firstHead === undefined) this.firstHead = place
     else if (firstHead.key === key && firstHead.keyspace === keyspace) return
-    else if (!this.isNew(`${keyspace}/${key}`)) return
+    else if (!this.isNewHead(keyspace, key)) return
     // Every write that has a receipt reads its value.
     if (isCompanion(keyspace)) need = 'value'
     const rowKey = headKey(this.state.segment, keyspace, token, key)
@@ -338,6 +340,13 @@ export class RowFetch {
     return this.wanted.size < this.wanted.add(name).size
   }
 
+  private isNewHead(keyspace: KeyspaceId, key: Key): boolean {
+    const first = (this.wantedHeads ??= new Map()).get(key)
+    if (first !== undefined) return first !== keyspace && this.isNew(`${keyspace}/${key}`)
+    this.wantedHeads.set(key, keyspace)
+    return true
+  }
+
   private expect(keyspace: KeyspaceId): void {
     this.meanBytes = Math.max(this.meanBytes, this.state.meanRowBytes(keyspace))
   }
@@ -375,13 +384,14 @@ export class RowFetch {
     }
     const isStoredOutline = need === 'outline' && row !== undefined && hasOutline(row)
     if (isStoredOutline || !row || !this.isLarge(place, row) || this.hasRoomFor(row.length)) {
-      const version = row && (isStoredOutline ? decodeHeadOrOutline : decodeHead)(row, incarnation)
-      state.heads.fill(place, version, this.madeAt, pins)
-      if (purpose === 'outlines')
-        this.hold({
-          ...place,
-          version: isOutline(version) ? version : version && ownVersion(version),
-        })
+      const head = row && packHead(row, incarnation, isStoredOutline)
+      state.heads.fill(place, head, this.madeAt, pins)
+      if (purpose !== 'outlines') return
+      const version = head && unpackVersion(head.packed, incarnation)
+      this.hold({
+        ...place,
+        version: !version || isOutline(version) ? version : ownVersion(version),
+      })
     } else if (purpose === 'prefetch') this.cancel()
     else {
       const wantsExcerpt = mayConflict && this.excerpts++ < EXCERPTS_MAX

@@ -8,7 +8,14 @@
 import { ByteReader, MalformedBytes } from '../../base/bytes.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { isCompanion } from '../../model/receipts.ts'
-import { OmittedValue, storedBytes, type AnyVersion, type Outline } from '../../versions/outline.ts'
+import {
+  isOutline,
+  OmittedValue,
+  storedBytes,
+  type AnyVersion,
+  type Outline,
+} from '../../versions/outline.ts'
+import { packEncoded, simpleValueBytes, type PackedHead } from '../../versions/packed-version.ts'
 import { SIDE_BOUNDS, truncateValue } from '../../versions/truncate-explanation.ts'
 import { withOwnBytes } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
@@ -86,6 +93,19 @@ export function decodeHeadOrOutline(row: Buffer, incarnation: string): AnyVersio
   if (!hasOutline(row)) return decodeHead(row, incarnation)
   const { outline, bytes } = outlineIn(row)
   return outlineFrom(outline, bytes, incarnation)
+}
+
+/**
+ * Packs a head row for the cache. Most rows are packed as they are, and so reach their history row
+ * without ever being decoded. The result does not retain the row.
+ * @throws MalformedBytes
+ */
+export function packHead(row: Buffer, incarnation: string, mayBeOutline: boolean): PackedHead {
+  const valueBytes = simpleValueBytes(row)
+  if (valueBytes > 0) return { packed: row.toString('latin1'), valueBytes }
+  const version = (mayBeOutline ? decodeHeadOrOutline : decodeHead)(row, incarnation)
+  const packed = isOutline(version) ? version : packEncoded(version, row)
+  return { packed, valueBytes: storedBytes(version) }
 }
 
 /** The head row with the pointer and the outline of a version, which may itself be an outline. */

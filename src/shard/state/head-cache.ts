@@ -20,7 +20,8 @@ import { LazyMap, LazySet } from '../../base/lazy-map.ts'
 import { assert } from '../../base/assert.ts'
 import { partitionPoint } from '../../base/binary-search.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
-import { isOutline, type AnyVersion, type Outline } from '../../versions/outline.ts'
+import { isOutline, storedBytes, type AnyVersion, type Outline } from '../../versions/outline.ts'
+import { packVersion, timestampOf, type PackedHead } from '../../versions/packed-version.ts'
 import { CHUNK_BYTES } from '../../versions/types/list-chunks.ts'
 import type { Version } from '../../versions/version.ts'
 import type { PlannedDelta } from '../rows/delta-rows.ts'
@@ -252,7 +253,10 @@ export class HeadCache {
     // The new outline may have an excerpt.
     if (present === undefined || present.isOutline) {
       if (isOutline(version)) this.setOutline(present ?? this.insert(place), version)
-      else this.fill(place, version, this.changes, false)
+      else {
+        const packed = packVersion(version, this.incarnation)
+        this.fill(place, { packed, valueBytes: storedBytes(version) }, this.changes, false)
+      }
     }
     const entry = this.get(keyspace, key)
     assert(entry !== undefined, 'a head that was just inserted is missing from the cache')
@@ -284,24 +288,22 @@ export class HeadCache {
    * Inserts a head that was read from the engine, unless apply may have changed the key since the
    * read started. It may be the outline of a version that has a large row.
    */
-  fill(place: HeadPosition, version: AnyVersion | undefined, beganAt: number, pin: boolean): void {
+  fill(place: HeadPosition, head: PackedHead | undefined, beganAt: number, pin: boolean): void {
     // The replica was closed while the read was in flight.
     if (this.closed) return
     const { keyspace, key } = place
     const present = this.get(keyspace, key)
     if (present !== undefined) {
       if (pin) this.pin(present)
-      if (present.isOutline && version !== undefined && present.timestamp === version.timestamp)
-        if (!isOutline(version)) this.restoreValue(present, version)
+      const isWhole = present.isOutline && head !== undefined && !isOutline(head.packed)
+      if (isWhole && present.timestamp === timestampOf(head.packed)) this.setStored(present, head)
       return
     }
     // An entry that changed after the read started has been evicted. It may have been this key's,
     // so the result may be stale.
     if (this.evictedChange > beganAt) return
     const entry = this.insert(place)
-    if (isOutline(version)) entry.setOutline(version)
-    else if (version !== undefined) entry.setHead(version, false)
-    this.grow(entry, entry.headBytes)
+    if (head !== undefined) this.setStored(entry, head)
     if (pin) this.pin(entry)
   }
 
@@ -309,10 +311,15 @@ export class HeadCache {
   adopt(head: StoredHead): void {
     if (this.has(head.keyspace, head.key)) return
     const entry = this.insert(head)
-    if (isOutline(head.packed)) entry.setOutline(head.packed)
-    else entry.setPacked(head.packed, head.valueBytes)
+    this.setStored(entry, head)
     entry.wasSent = true
-    this.grow(entry, entry.headBytes)
+  }
+
+  private setStored(entry: HeadEntry, { packed, valueBytes }: PackedHead): void {
+    const { headBytes } = entry
+    if (isOutline(packed)) entry.setOutline(packed)
+    else entry.setPacked(packed, valueBytes)
+    this.grow(entry, entry.headBytes - headBytes)
   }
 
   private insert(place: HeadPosition): HeadEntry {

@@ -17,9 +17,9 @@ import {
   stringBytes,
   timestampOf,
   unpackVersion,
+  type PackedHead,
   type PackedVersion,
 } from '../../versions/packed-version.ts'
-import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import { type HeadPosition } from '../rows/keys.ts'
@@ -34,11 +34,7 @@ export const FROM_ENGINE = 0
 export const HISTORY_BYTES = 80
 
 /** A head as the engine has it. */
-export interface StoredHead extends HeadPosition {
-  readonly packed: AnyPacked
-  /** Encoded size of its value; 0 = it has none. */
-  readonly valueBytes: number
-}
+export type StoredHead = HeadPosition & PackedHead
 
 /** A superseded version that the engine may not have yet. */
 export interface DirtyHistory {
@@ -151,9 +147,10 @@ export class HeadEntry implements HeadPosition {
 
   /** Makes `version` the head. If `keepPrevious` is set, the previous head moves to history. */
   setHead(version: Version, keepPrevious: boolean): void {
-    const packed = packVersion(version, this.incarnation)
+    const bytes = storedBytes(version)
+    const packed = packVersion(version, this.incarnation, bytes)
     if (keepPrevious) this.supersede(packed)
-    this.setPacked(packed, version.value === undefined ? 0 : valueBytes(version.value))
+    this.setPacked(packed, bytes)
   }
 
   /** Makes a packed version the head, and discards the previous one. */

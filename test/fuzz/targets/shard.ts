@@ -50,6 +50,7 @@ import {
   decodeOutline,
   decodeValueRow,
   encodeOutlineRow,
+  packHead,
   valueBytesIn,
 } from '../../../src/shard/rows/outlines.ts'
 
@@ -122,6 +123,7 @@ export const SHARD_TARGETS: readonly Target[] = [
   rows('garbage', 'key', decodeGarbageKey, decodeGarbageKey),
   rows('meta', 'value', decodeMeta, decodeMeta),
   rows('heads', 'value', decodeHead, (bytes) => decodeHead(bytes, INCARNATION)),
+  rows('heads', 'value', packHead, (bytes) => packHead(bytes, INCARNATION, true)),
   rows('heads', 'value', decodeOutline, (bytes) =>
     valueBytesIn(bytes) > 0 ? decodeOutline(bytes, INCARNATION).timestamp : undefined,
   ),

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { keyOfText, token, type Key } from '../../../src/base/ids.ts'
+import { packHead } from '../../../src/shard/rows/outlines.ts'
+import { encodeHead } from '../../../src/shard/rows/rows.ts'
 import { HeadCacheBudget } from '../../../src/shard/state/head-cache-budget.ts'
 import { HeadCache, SPLIT_VISITS_MAX } from '../../../src/shard/state/head-cache.ts'
 import type { HeadEntry } from '../../../src/shard/state/head-entry.ts'
@@ -10,10 +12,12 @@ const TOKEN = token(1)
 
 const key = (name: string | number): Key => keyOfText(`key-${name}`)
 
+const stored = (at: number) => packHead(encodeHead(version(at), 'x'), 'x', false)
+
 function filled(cache: HeadCache, name: string | number, at = 1, pin = false): HeadEntry {
   cache.fill(
     { keyspace: KEYSPACE, key: key(name), token: TOKEN },
-    version(at),
+    stored(at),
     cache.changeCounter,
     pin,
   )
@@ -112,7 +116,7 @@ describe('head cache', () => {
     const entry = filled(cache, 'a', 1)
     const began = cache.changeCounter
     cache.write(entry, version(2), true)
-    cache.fill({ keyspace: KEYSPACE, key: key('a'), token: TOKEN }, version(1), began, false)
+    cache.fill({ keyspace: KEYSPACE, key: key('a'), token: TOKEN }, stored(1), began, false)
     assert.equal(cache.get(KEYSPACE, key('a'))!.version!.timestamp, 2)
   })
 
@@ -125,11 +129,11 @@ describe('head cache', () => {
     staged(cache, 1)
     cache.cleanUpTo(1)
     budget.enforce()
-    cache.fill({ keyspace: KEYSPACE, key: key('a'), token: TOKEN }, version(1), began, false)
+    cache.fill({ keyspace: KEYSPACE, key: key('a'), token: TOKEN }, stored(1), began, false)
     assert.equal(cache.get(KEYSPACE, key('a')), undefined, 'the stale version came in')
     cache.fill(
       { keyspace: KEYSPACE, key: key('a'), token: TOKEN },
-      version(2),
+      stored(2),
       cache.changeCounter,
       false,
     )

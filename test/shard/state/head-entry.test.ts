@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import * as fc from 'fast-check'
 import { keyOfText, timestamp, token } from '../../../src/base/ids.ts'
-import { withoutValue } from '../../../src/shard/rows/outlines.ts'
+import { packHead, withoutValue } from '../../../src/shard/rows/outlines.ts'
+import { encodeHead } from '../../../src/shard/rows/rows.ts'
 import { HeadCacheBudget } from '../../../src/shard/state/head-cache-budget.ts'
 import { HeadCache } from '../../../src/shard/state/head-cache.ts'
 import { HeadEntry, type DirtyHistory } from '../../../src/shard/state/head-entry.ts'
@@ -167,6 +168,7 @@ describe('a head entry', () => {
 /** The bytes that a new cache with the same heads accounts for. */
 function bytesOfHeads(modeledKeys: readonly ModeledKey[]): number {
   const cache = new HeadCache(new HeadCacheBudget(Infinity), INCARNATION)
-  for (const { entry, head } of modeledKeys) cache.fill(entry, head, 0, false)
+  for (const { entry, head } of modeledKeys)
+    cache.fill(entry, head && packHead(encodeHead(head, INCARNATION), INCARNATION, false), 0, false)
   return cache.usedBytes
 }
