@@ -235,8 +235,8 @@ export class ChangesPlan {
 
   /** The large row to read for a changed key, if it has a frozen outline that counts. */
   largeKeyOf({ token, key, history: [oldest] }: ChangedKey): Buffer | undefined {
-    if (!isOutline(oldest) || timestampOf(oldest!) <= this.sinceOf(token, key)) return undefined
-    return largeKey(this.segment, this.filter.keyspace, { token, key }, timestampOf(oldest!))
+    if (!isOutline(oldest) || timestampOf(oldest) <= this.sinceOf(token, key)) return undefined
+    return largeKey(this.segment, this.filter.keyspace, { token, key }, timestampOf(oldest))
   }
 
   /**

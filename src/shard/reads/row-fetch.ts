@@ -341,7 +341,7 @@ export class RowFetch {
   }
 
   private isNewHead(keyspace: KeyspaceId, key: Key): boolean {
-    const first = (this.wantedHeads ??= new Map()).get(key)
+    const first = (this.wantedHeads ??= new Map<Key, KeyspaceId>()).get(key)
     if (first !== undefined) return first !== keyspace && this.isNew(`${keyspace}/${key}`)
     this.wantedHeads.set(key, keyspace)
     return true
