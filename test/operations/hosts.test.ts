@@ -6,8 +6,8 @@
  * none of their requests may fail, and every shard must stay on three hosts. Its backup, on a real
  * S3 server, finally restores it into a successor.
  *
- * Hosts also fail in the middle of commands. Such a command must name the host, the problem and the
- * remedy, and must succeed when it is repeated after the repair.
+ * One host also fails in the middle of a command, which must name the host, the problem and the
+ * remedy, and must succeed after the repair. test/deploy/faults.test.ts does this to the others.
  */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'

@@ -43,7 +43,7 @@ export class Administrator {
     const common = ['-f', this.topology, '--ssh-config', this.hosts.sshConfig]
     return new Child(program, [...args, ...common], {
       cwd: this.hosts.folder,
-      environment: { TMPDIR: this.temporary },
+      environment: { TMPDIR: this.temporary, NODE_COMPILE_CACHE: join(this.hosts.folder, 'cache') },
       wrapper: this.hosts.enter,
     })
   }

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { VERSION } from '../../../src/base/version.ts'
 import { EXIT_FAILED, EXIT_OK, EXIT_UNHEALTHY } from '../../../src/base/exit.ts'
-import { eventually } from '../../e2e/harness/eventually.ts'
 import { assertPrinted, INITIAL, NAME, until, type Story } from './story.ts'
 
 export function changes(story: Story): void {
@@ -33,18 +32,6 @@ export function changes(story: Story): void {
     await story.awaitBackupService()
     assert.equal(await administrator.deploy(...change, '-o', 'name'), '')
     await story.assertLoadHealthy()
-  })
-
-  it('resumes a rolling restart after the host fails', async () => {
-    const address = story.addressOf(1)
-    const restart = ['rolling-restart', address, '--wait', '2s']
-    assertPrinted(
-      await story.killDuring(1, `: restart ${address}`, ...restart),
-      `${address} (ports 7400, 7401)`,
-      `does "ssh ${address} true" work`,
-      'ringkv-deploy resume',
-    )
-    await story.bootAndFinish(1, 'resume')
   })
 
   it('reports the error of a node that crashes at every start', async () => {
@@ -84,16 +71,11 @@ export function changes(story: Story): void {
     await story.awaitHealthy()
   })
 
-  it('repeats a certificate renewal after a host fails', async () => {
-    const address = story.addressOf(2)
-    const file = story.pathOf(`${NAME}-tls`, 'certs', `node-${address}.crt`)
+  it('renews the certificates', async () => {
+    const file = story.pathOf(`${NAME}-tls`, 'certs', `node-${story.addressOf(2)}.crt`)
     const before = readFileSync(file, 'utf8')
-    const renewal = story.administrator.start('certs', 'renew', '--all')
-    await eventually('the new certificate is created', () => readFileSync(file, 'utf8') !== before)
-    story.hosts.kill(2)
-    assert.equal((await renewal.exit()).code, EXIT_FAILED)
-    assertPrinted(renewal, address)
-    await story.bootAndFinish(2, 'certs', 'renew')
+    await story.finish('certs', 'renew', '--all')
+    assert.notEqual(readFileSync(file, 'utf8'), before)
     const used = story.hosts.run(2, 'cat /etc/ringkv/7400.tls/node.crt')
     assert.equal(used, readFileSync(file, 'utf8'))
     await story.awaitHealthy()

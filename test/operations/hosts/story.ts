@@ -18,7 +18,7 @@ export const NAME = 'story'
 export const BACKUP_UNIT = `ringkv-backup-${NAME}`
 /** The hosts of the first deployment, with two nodes each. */
 export const INITIAL = [1, 2, 3] as const
-/** The hosts after scaling, again with two nodes each. Host 4 joins and is replaced, with one. */
+/** The hosts after scaling, again with two nodes each. Host 4 joins and leaves, with one. */
 export const FINAL = [1, 3, 5] as const
 export const PORTS = [7400, 7401] as const
 /** Time for nodes to start or recover. */
@@ -34,8 +34,6 @@ export class Story {
   readonly settings: Record<string, string> = { nodeDownAfter: '15s' }
   /** Undefined if no S3 server is installed. The cluster then has no backup. */
   backup: StoryBackup | undefined
-  /** The hosts whose nodes are derived. The file lists those of the others. */
-  readonly derivedHosts = new Set<number>(INITIAL)
   /** The release of the first deployment. Undefined without git history: it is then this one. */
   previous: string | undefined
   /** The version in the topology file. */
@@ -90,7 +88,7 @@ export class Story {
       hosts: ids.map((id) => ({
         address: this.addressOf(id),
         ssh: logins[id],
-        ...(nodes ?? (this.derivedHosts.has(id) ? derived : listed(id))),
+        ...(nodes ?? (INITIAL.some((it) => it === id) ? derived : listed(id))),
       })),
       backup: this.backup && { host: this.addressOf(this.backup.host), ...this.backup.section },
     })
@@ -194,12 +192,6 @@ export class Story {
     assert([EXIT_FAILED, EXIT_UNHEALTHY].includes(code!), `${child.stdout}${child.stderr}`)
     await this.load?.assertHealthy()
     return child
-  }
-
-  /** Boots the host again, and asserts that the command now succeeds. */
-  async bootAndFinish(id: number, ...args: readonly string[]): Promise<void> {
-    await this.hosts.boot(id)
-    await this.finish(...args)
   }
 
   /** Asserts that the command succeeds, and that backups and the load continue. */

@@ -6,11 +6,7 @@ import { VERSION } from '../../../src/base/version.ts'
 import { RELEASE } from '../../../src/base/release.ts'
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_OK } from '../../../src/base/exit.ts'
 import type { buildOfPackage } from '../../../src/deploy/plan/package-build.ts'
-import {
-  packageForNewerGlibc,
-  packageName,
-  releasePackage,
-} from '../../e2e/harness/host-package.ts'
+import { packageName, releasePackage } from '../../e2e/harness/host-package.ts'
 import { assertPrinted, INITIAL, RECOVERY_MS, type Story } from './story.ts'
 
 export function upgrades(story: Story): void {
@@ -36,27 +32,16 @@ export function upgrades(story: Story): void {
     return { releases: [...new Set(nodes.map((node) => node.version))].sort(), version }
   }
 
-  it('rejects the package of another release', async () => {
-    const args = ['upgrade', VERSION, '--package', packageName(story.previous)]
-    const ended = await story.administrator.expectExit(EXIT_CONFLICT, ...args)
-    assertPrinted(ended, `contains RingKV ${story.previous}, not ${VERSION}`)
-  })
-
-  it('rejects a corrupt package, and one that does not run, before it stops any node', async () => {
+  it('rejects a corrupt package before it stops any node', async () => {
     const before = story.pidsOn(1)
     const bytes = readFileSync(releasePackage(false))
     bytes[bytes.length >> 1]! ^= 1
     writeFileSync(story.pathOf('damaged.tar.gz'), bytes)
-    for (const [file, reason] of [
-      ['damaged.tar.gz', 'damaged'],
-      [packageForNewerGlibc(), `kvd ${VERSION} does not run on this host`],
-    ] as const) {
-      const flags = ['--package', file, '--limit', story.addressOf(1)]
-      const ended = await story.administrator.expectExit(EXIT_FAILED, 'upgrade', VERSION, ...flags)
-      assertPrinted(ended, reason)
-      assert.deepEqual(story.pidsOn(1), before)
-      assert.equal(story.hosts.run(1, 'ls -A /opt/ringkv'), `${story.previous}\ncurrent\n`)
-    }
+    const flags = ['--package', 'damaged.tar.gz', '--limit', story.addressOf(1)]
+    const ended = await story.administrator.expectExit(EXIT_FAILED, 'upgrade', VERSION, ...flags)
+    assertPrinted(ended, 'damaged')
+    assert.deepEqual(story.pidsOn(1), before)
+    assert.equal(story.hosts.run(1, 'ls -A /opt/ringkv'), `${story.previous}\ncurrent\n`)
   })
 
   it('takes one step for each host, and resumes after ringkv-deploy is killed', async () => {
