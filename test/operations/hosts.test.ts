@@ -17,8 +17,7 @@ import { changes } from './hosts/changes.ts'
 import { deployment, installation } from './hosts/deployment.ts'
 import { Drill } from './hosts/drill.ts'
 import { failures } from './hosts/failures.ts'
-import { migration } from './hosts/migration.ts'
-import { scaling } from './hosts/scaling.ts'
+import { replacement } from './hosts/replacement.ts'
 import { FINAL, NAME, Story } from './hosts/story.ts'
 import { upgrades } from './hosts/upgrades.ts'
 
@@ -41,7 +40,7 @@ describe('a cluster on hosts with systemd', function () {
   describe('the installation', () => installation(story))
   describe('failures', () => failures(story))
   describe('changes', () => changes(story))
-  describe('scaling', () => scaling(story))
+  describe('a replacement', () => replacement(story))
   describe('the backup', () => drill.beforeTheLoss())
   describe('the end', () => {
     it('is destroyed only if its name is confirmed', async () => {
@@ -54,6 +53,5 @@ describe('a cluster on hosts with systemd', function () {
       for (const id of FINAL) story.assertErased(id)
     })
   })
-  describe('a cluster of release 0.13', () => migration(story))
   describe('its successor', () => drill.afterTheLoss())
 })

@@ -36,9 +36,9 @@ export function olderBuild(revision = PREVIOUS_RELEASE): OlderBuild | undefined 
   return { commit, root, kvd, kvctl, sdk: pathToFileURL(join(root, 'dist/client/index.js')).href }
 }
 
-/** Creates the commit's host package in `directory`, without Node.js, and returns its path. */
-export function olderPackage(directory: string, revision?: string): string | undefined {
-  const older = olderBuild(revision)
+/** Returns the path of a new host package of the previous release, without Node.js. */
+export function olderPackage(directory: string): string | undefined {
+  const older = olderBuild()
   const args = ['scripts/package.ts', '--no-node', '--out', resolve(directory)]
   return older && execFileSync(process.execPath, args, { cwd: older.root }).toString().trim()
 }

@@ -39,6 +39,8 @@ export function changes(story: Story): void {
     const node = `${story.addressOf(3)}:7400`
     const data = '/mnt/disk1/ringkv-7400'
     assert.deepEqual(await jsonOf('stop', node), { stopped: [node] })
+    // It must stay stopped if its host reboots.
+    assert.equal(story.unit(3, 'UnitFileState'), 'disabled')
     hosts.run(3, `chown root: ${data}`)
     const start = await administrator.expectExit(EXIT_FAILED, 'start', node)
     const status = await administrator.expectExit(EXIT_UNHEALTHY, 'status')

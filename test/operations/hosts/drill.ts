@@ -153,6 +153,18 @@ export class Drill {
       const users = await administrator.kvctl('user', 'list', '-o', 'name')
       assert.deepEqual(users.trim().split('\n').sort(), ['admin', 'backup', 'shop'])
     })
+
+    it('keeps its data through an upgrade that stops all nodes', async () => {
+      const { administrator, hosts } = story
+      const label = `${VERSION}-again`
+      const flags = ['--stop-all', '--yes', '--package', releasePackage(false)]
+      await administrator.deploy('upgrade', label, ...flags)
+      const command = hosts.run(1, `cat /proc/${story.unit(1, 'MainPID')}/cmdline`)
+      assert(command.includes(`/opt/ringkv/${label}/dist/`), command)
+      assert.equal(story.unit(1, 'UnitFileState'), 'enabled')
+      assert.equal(story.unit(1, 'NRestarts'), '0')
+      assert.equal(await administrator.kvctl('get', 'greeting'), 'hello\n')
+    })
   }
 
   private get repository(): string {

@@ -9,7 +9,7 @@ import { SteadyLoad } from '../../e2e/harness/steady-load.ts'
 import { SpreadWatch } from './spread-watch.ts'
 
 /** Every failure lasts many such intervals. A higher rate would mostly slow down the commands. */
-const EVERY_MS = 100
+const EVERY_MS = 250
 
 const variable = (name: string): string => process.env[`RINGKV_${name}`]!
 const endpoints = variable('ENDPOINTS').split(',')

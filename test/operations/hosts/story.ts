@@ -18,8 +18,8 @@ export const NAME = 'story'
 export const BACKUP_UNIT = `ringkv-backup-${NAME}`
 /** The hosts of the first deployment, with two nodes each. */
 export const INITIAL = [1, 2, 3] as const
-/** The hosts after scaling, again with two nodes each. Host 4 joins and leaves, with one. */
-export const FINAL = [1, 3, 5] as const
+/** The hosts after the replacement, again with two nodes each. */
+export const FINAL = [1, 3, 4] as const
 export const PORTS = [7400, 7401] as const
 /** Time for nodes to start or recover. */
 export const RECOVERY_MS = 120_000
@@ -42,7 +42,7 @@ export class Story {
 
   async begin(): Promise<void> {
     const archive = releasePackage()
-    this.hosts = await Hosts.start(5)
+    this.hosts = await Hosts.start(4)
     this.administrator = new Administrator(this.hosts)
     if (isS3ServerInstalled()) this.backup = await StoryBackup.start(this.hosts)
     this.administrator.variables = this.backup?.variables ?? {}
@@ -66,9 +66,9 @@ export class Story {
     return join(this.hosts.folder, ...parts)
   }
 
-  /** The address of a host in the topology file. Host 5 serves on IPv6. */
+  /** The address of a host in the topology file. Host 4 serves on IPv6. */
   addressOf(id: number): string {
-    return id === 5 ? this.hosts.ipv6AddressOf(id) : this.hosts.addressOf(id)
+    return id === 4 ? this.hosts.ipv6AddressOf(id) : this.hosts.addressOf(id)
   }
 
   /** @param nodes overrides what the file says about the nodes of every host */
@@ -78,17 +78,15 @@ export class Story {
       3: `root@${this.hosts.ipv6AddressOf(3)}`,
     }
     const derived = { nodes: PORTS.length, disks: ['/mnt/disk1', '/mnt/disk2'] }
-    // The data directories of host 5 are roots of file systems, and contain lost+found.
-    const listed = (id: number) => ({
-      nodes: (id === 5 ? derived.disks : ['/srv/ringkv']).map((data) => ({ data })),
-    })
+    // The data directories of host 4 are roots of file systems, and contain lost+found.
+    const listed = { nodes: derived.disks.map((data) => ({ data })) }
     this.administrator.write({
       cluster: { name: NAME, version: this.version, shards: 4, httpOn: 'address' },
       defaults: { settings: this.settings },
       hosts: ids.map((id) => ({
         address: this.addressOf(id),
         ssh: logins[id],
-        ...(nodes ?? (INITIAL.some((it) => it === id) ? derived : listed(id))),
+        ...(nodes ?? (id === 4 ? listed : derived)),
       })),
       backup: this.backup && { host: this.addressOf(this.backup.host), ...this.backup.section },
     })
