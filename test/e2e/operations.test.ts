@@ -35,14 +35,14 @@ const SCENES: readonly Scene[] = [
   // With this setting the nodes without a label count as a second zone. Spreading the shards over
   // both would make the remaining moves of the rebalancing task obsolete.
   { command: /^config set allowSharedDomains/, before: ['task wait 3'] },
-  // The shard is healthy. shard-recovery.test.ts covers one that has lost its quorum.
+  // The shard is healthy. runbook-recovery.test.ts covers one that has lost its quorum.
   { command: /^shard recover/, exit: 4 },
 ]
 
 /** Commands that need a stopped or a new node, and the tests that run them. */
 const ELSEWHERE = [
   { command: /^kvctl node replace/, test: 'test/cluster/membership/successors.test.ts' },
-  { command: /^kvd placement-recover/, test: 'test/operations/placement-recovery.test.ts' },
+  { command: /^kvd placement-recover/, test: 'test/operations/runbook-recovery.test.ts' },
   {
     command: /^kvctl node remove \d+ --lost --wait/,
     test: 'test/operations/runbook-recovery.test.ts',

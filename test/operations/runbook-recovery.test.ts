@@ -1,6 +1,7 @@
 /**
  * Runs every procedure of docs/operations/recovery.md on real processes, with the commands taken
  * from the page. Only ids, addresses and the data directory are substituted.
+ * test/cluster/recovery/recovery-procedures.test.ts repeats them on clusters of other sizes.
  */
 import assert from 'node:assert/strict'
 import { chownSync, readdirSync, rmSync, statSync } from 'node:fs'
@@ -19,10 +20,6 @@ const PLACEMENT_RECOVERY = commandsOf('Recover the placement group')
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
 /** User and group id of `nobody`. */
 const NOBODY = 65_534
-
-interface Shard {
-  readonly replicas: readonly { readonly node: number }[]
-}
 
 const withId = (words: readonly string[], id: number): string[] =>
   words.map((word) => (/^(\d+|\$shard)$/.test(word) ? `${id}` : word))
@@ -57,6 +54,12 @@ describe('the recovery procedures of the runbook', function () {
     await cluster.succeeds(['kvctl', 'txn', ...KEYS.map((key) => `put ${key} kept`)])
   }
 
+  async function assertPrints(words: readonly string[], code: number, text: RegExp): Promise<void> {
+    const result = await cluster.run(words)
+    assert.equal(result.code, code, result.text)
+    assert.match(result.text, text)
+  }
+
   async function loseDisks(...machines: readonly Machine[]): Promise<void> {
     await killAll(machines.map(({ process }) => process))
     for (const { data } of machines) rmSync(data, { recursive: true })
@@ -72,11 +75,16 @@ describe('the recovery procedures of the runbook', function () {
 
   async function recoverPlacement(survivor: Machine): Promise<void> {
     await cluster.advised('no-placement-leader', /run "kvd placement-recover"/)
+    const [inspect, apply] = PLACEMENT_RECOVERY.map((words) => withData(words, survivor))
+    await assertPrints(inspect!, 66, /is in use by another process/)
     await cluster.stop(survivor)
-    for (const words of PLACEMENT_RECOVERY) {
-      const { code, text } = await cluster.run(withData(words, survivor))
-      assert.equal(code, 0, text)
-    }
+    await assertPrints(inspect!, 0, RegExp(`members are nodes .*; this is node ${survivor.id}`))
+    await assertPrints([...inspect!, '--apply'], 64, /--accept-loss/)
+    await assertPrints(
+      apply!,
+      0,
+      /^OK node \d+ will start as the only member of the placement group/,
+    )
     cluster.start(survivor)
   }
 
@@ -85,7 +93,16 @@ describe('the recovery procedures of the runbook', function () {
     for (const { id } of lost) await cluster.advised('node-down', RegExp(`remove ${id} --lost`))
     const { shards } = await cluster.advised('majority-lost', /kvctl shard recover \d+ --plan/)
     for (const shard of shards) {
-      for (const words of SHARD_RECOVERY) await cluster.succeeds(withId(words, shard))
+      const recover = ['kvctl', 'shard', 'recover', `${shard}`]
+      const planned = await cluster.succeeds([...recover, '--plan', '-o', 'json'])
+      const plan = JSON.parse(planned.stdout)
+      assert.deepEqual(plan.lost.toSorted(), lost.map(({ id }) => id).toSorted())
+      assert.equal(plan.survivors.length, 1)
+      await assertPrints([...recover, '--apply'], 2, /--accept-loss/)
+      let printed = ''
+      for (const words of SHARD_RECOVERY)
+        printed += (await cluster.succeeds(withId(words, shard))).stdout
+      assert.match(printed, RegExp(`OK.* shard \\d+ has replaced shard ${shard}`))
     }
   }
 
@@ -113,12 +130,6 @@ describe('the recovery procedures of the runbook', function () {
     await assertServes()
   }
 
-  async function holdersOfShards(): Promise<Machine[][]> {
-    return (await cluster.json<Shard[]>('shard list')).map(({ replicas }) =>
-      cluster.machines.filter(({ id }) => replicas.some(({ node }) => node === id)),
-    )
-  }
-
   it('one node: placement-recover changes nothing, and a corrupt log stops the start', async () => {
     const [only] = (await bootstrap(1)) as [Machine]
     await cluster.stop(only)
@@ -132,53 +143,14 @@ describe('the recovery procedures of the runbook', function () {
     await corruptLog(only)
   })
 
-  it('two nodes: the second can be replaced, also after a restart of the first', async () => {
-    const [first, second] = (await bootstrap(2)) as [Machine, Machine]
-    await corruptLog(second)
-    await cluster.stop(first)
-    cluster.start(first)
-    await recoverShards([second])
-    await replace(second)
-    await restartAll()
-  })
-
-  it('two nodes: doctor advises a backup when the first is lost', async () => {
-    const [first] = (await bootstrap(2)) as [Machine]
-    await loseDisks(first)
-    await cluster.advised('no-placement-leader', /no placement replica remains/)
-  })
-
-  it('three nodes: a lost disk, a corrupt log, then the loss of two nodes', async () => {
+  it('three nodes: a lost disk, then the loss of two nodes', async () => {
     const [first, second, third] = (await bootstrap(3)) as [Machine, Machine, Machine]
     await loseDisks(first)
     await replace(first)
-    await corruptLog(second)
-    await replace(second)
     await loseDisks(first, second)
     await recoverPlacement(third)
     await recoverShards([first, second])
     await replace(first, second)
-    await restartAll()
-  })
-
-  it('five nodes: a shard loses its majority, then placement does', async () => {
-    const machines = await bootstrap(5)
-    // Replicas must stay where this test has seen them.
-    await cluster.succeeds(['kvctl', 'config', 'set', 'balance=0'])
-    const [, corrupt, wiped] = (await holdersOfShards())[0] as [Machine, Machine, Machine]
-    // Both fail at once; otherwise the cluster could repair the first loss by itself.
-    await Promise.all([corruptLog(corrupt), loseDisks(wiped)])
-    await recoverShards([corrupt, wiped])
-    await replace(corrupt, wiped)
-    // One shard keeps exactly one replica, and the other at least one.
-    const [one, other] = (await holdersOfShards()) as [Machine[], Machine[]]
-    const outside = machines.filter((machine) => !one.includes(machine))
-    const survivors = [one.find((machine) => other.includes(machine))!, outside[0]!]
-    const lost = machines.filter((machine) => !survivors.includes(machine))
-    await loseDisks(...lost)
-    await recoverPlacement(survivors[0]!)
-    await recoverShards(lost)
-    await replace(...lost)
     await restartAll()
   })
 
