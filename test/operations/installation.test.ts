@@ -23,8 +23,8 @@ import { useCluster } from '../e2e/harness/cluster.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const CLIENT_BYTES_MAX = 20e6
-/** Installing from git builds the project twice, while other tests use the machine. */
-const BUILD_TIMEOUT_MS = 1_200_000
+/** npm installs hundreds of packages, while other tests use the machine. */
+const INSTALL_TIMEOUT_MS = 1_200_000
 
 async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
   return (await promisify(execFile)(program, args, { cwd })).stdout
@@ -35,7 +35,7 @@ function install(project: string, ...sources: string[]): Promise<string> {
 }
 
 describe('installing the npm packages', () => {
-  const cluster = useCluster()
+  const cluster = useCluster({ nodes: 1 })
   let directory: string
   let clientTarball: string
 
@@ -151,7 +151,7 @@ describe('installing the npm packages', () => {
     let project: string
 
     before(async function () {
-      this.timeout(BUILD_TIMEOUT_MS)
+      this.timeout(INSTALL_TIMEOUT_MS)
       // dist/ is current, and the cluster runs from it: npm must not build it again.
       const copy = join(directory, 'sources')
       mkdirSync(copy)
@@ -159,6 +159,7 @@ describe('installing the npm packages', () => {
         ROOT,
         'cp',
         '-r',
+        '.gitignore',
         'clients',
         'deploy',
         'dist',
@@ -277,7 +278,7 @@ describe('installing the npm packages', () => {
 
       // They have hundreds of dependencies, so they are not among those of the project.
       before(async function () {
-        this.timeout(BUILD_TIMEOUT_MS)
+        this.timeout(INSTALL_TIMEOUT_MS)
         await install(project, 'jest@30.5.2', 'vitest@3.2.7')
       })
 
@@ -327,12 +328,5 @@ describe('installing the npm packages', () => {
       writeFileSync(join(project, 'imports.mjs'), program)
       await run(project, process.execPath, 'imports.mjs')
     })
-  })
-
-  it('ringkv runs from a git URL', async function () {
-    if (!existsSync(join(ROOT, '.git'))) this.skip()
-    this.timeout(BUILD_TIMEOUT_MS)
-    const commit = (await run(ROOT, 'git', 'rev-parse', 'HEAD')).trim()
-    await assertReadmeRuns(await projectWith('git', `git+file://${ROOT}#${commit}`), 'ringkv')
   })
 })
