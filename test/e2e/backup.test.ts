@@ -11,7 +11,7 @@ import { eventually } from './harness/eventually.ts'
 import { kvctlProgram } from './harness/program.ts'
 
 describe('kvctl backup and restore', () => {
-  const cluster = useCluster()
+  const cluster = useCluster({ nodes: 1 })
   const KEYSPACES = ['--keyspace', 'saved-a', '--keyspace', 'saved-b']
 
   /** Returns the exit code and the output as `CODE: TEXT`. */
@@ -41,15 +41,6 @@ describe('kvctl backup and restore', () => {
       await cluster.current.node(1).admin.call('CreateKeyspace', { name: keyspace })
       const keys = Array.from({ length: 100 }, (_, index) => `key-${index}`)
       await Promise.all(keys.map((key) => client.put(key, randomBytes(1000), { keyspace })))
-    }
-  })
-
-  // Other files share the cluster.
-  after(async () => {
-    const { admin } = cluster.current.node(1)
-    for (const { name } of await json('backup', 'status')) await json('backup', 'release', name)
-    for (const { name } of await admin.list('keyspaces')) {
-      if (name!.startsWith('saved-')) await admin.call('DropKeyspace', { name: name! })
     }
   })
 

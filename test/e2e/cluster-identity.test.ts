@@ -7,7 +7,7 @@ import { wire } from '../../src/net/wire/protobuf.ts'
 import { useCluster } from './harness/cluster.ts'
 
 describe('the cluster id of real nodes', () => {
-  const cluster = useCluster()
+  const cluster = useCluster({ nodes: 1 })
 
   it('is reported to the SDK, which rejects any other', async () => {
     const { endpoints, clusterId } = cluster.current

@@ -8,7 +8,7 @@ import { encodeMessage, wire } from '../../src/net/wire/protobuf.ts'
 import { useCluster } from './harness/cluster.ts'
 
 describe('conventions of other gRPC libraries', () => {
-  const cluster = useCluster()
+  const cluster = useCluster({ nodes: 1 })
 
   for (const timeout of ['2073600S', '2592000S', '99999999M', '2562048H']) {
     it(`serves a put with the deadline ${timeout}`, async () => {

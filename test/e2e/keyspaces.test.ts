@@ -4,7 +4,7 @@ import { EXIT_CONFLICT, EXIT_NOT_FOUND, EXIT_OK, EXIT_USAGE } from '../../src/ba
 import { useCluster } from './harness/cluster.ts'
 
 describe('kvctl keyspace', () => {
-  const cluster = useCluster()
+  const cluster = useCluster({ nodes: 1 })
 
   async function kvctl(
     ...args: string[]
@@ -19,7 +19,6 @@ describe('kvctl keyspace', () => {
   }
 
   it('creates a keyspace that is usable immediately, then shows, alters and drops it', async () => {
-    // The cluster is shared, so other tests may have left keyspaces.
     const before = await names()
     const created = await kvctl(
       'keyspace',

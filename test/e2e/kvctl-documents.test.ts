@@ -14,7 +14,7 @@ import { useCluster } from './harness/cluster.ts'
 const LARGE = '{"__proto__":{"a":1},"double":1e+300,"id":9007199254740993}'
 
 describe('kvctl with documents', () => {
-  const cluster = useCluster()
+  const cluster = useCluster({ nodes: 1 })
 
   /** Runs in this process, which is much faster than starting kvctl. */
   async function kvctl(line: string, exit = 0): Promise<string> {

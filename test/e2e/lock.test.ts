@@ -53,7 +53,7 @@ async function suspend(job: Child, signal: NodeJS.Signals): Promise<number[]> {
 }
 
 describe('kvctl lock', () => {
-  const cluster = useCluster()
+  const cluster = useCluster({ nodes: 1 })
   const lock = (
     name: string,
     flags: readonly string[],

@@ -4,7 +4,7 @@ import { EXIT_OK, EXIT_USAGE } from '../../src/base/exit.ts'
 import { useCluster } from './harness/cluster.ts'
 
 describe('kvctl with a prefix', () => {
-  const cluster = useCluster()
+  const cluster = useCluster({ nodes: 1 })
   const keys = Array.from({ length: 30 }, (_, i) => `listed:${10 + i}`)
 
   async function kvctl(line: string, code = EXIT_OK, input = '') {

@@ -6,7 +6,7 @@ import { useCluster } from './harness/cluster.ts'
 import { kvctlProgram } from './harness/program.ts'
 
 describe('kvctl queue', () => {
-  const cluster = useCluster()
+  const cluster = useCluster({ nodes: 1 })
 
   async function kvctl(...args: string[]) {
     const endpoints = ['--endpoints', cluster.current.endpoints.join()]

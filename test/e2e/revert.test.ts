@@ -4,7 +4,7 @@ import { EXIT_CONFLICT, EXIT_OK, EXIT_USAGE } from '../../src/base/exit.ts'
 import { useCluster } from './harness/cluster.ts'
 
 describe('kvctl revert', () => {
-  const cluster = useCluster()
+  const cluster = useCluster({ nodes: 1 })
 
   async function kvctl(args: readonly string[], code = EXIT_OK, input = '') {
     const { exit, stdout, stderr } = await cluster.current.kvctl(args, input)

@@ -56,7 +56,7 @@ for (const isSecure of [false, true]) {
       await certificates.store().create({ hosts: ['127.0.0.1'] }, 365 * DAY_MS)
       await certificates.store().create({ user: 'admin' }, 365 * DAY_MS)
       const tls = { node: certificates.files('node-127.0.0.1'), client }
-      cluster = await Cluster.start({ shards: 1, ...(isSecure && { tls }) })
+      cluster = await Cluster.start({ nodes: 1, shards: 1, ...(isSecure && { tls }) })
     })
 
     after(async () => {
