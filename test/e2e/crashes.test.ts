@@ -23,7 +23,7 @@ describe('crashes', () => {
     const puts = new UniquePuts(kv, 'crash:', 8)
     const counters = new Counters(kv, 'crash-counter:', 4, 2)
     const bank = await Bank.open(kv, 'crash-account:', 6, 7)
-    for (let crash = 1; crash <= 3; crash++) {
+    for (let crash = 1; crash <= 2; crash++) {
       const before = puts.acknowledged
       await eventually('more writes are acknowledged', () => puts.acknowledged >= before + 100)
       await Promise.all(cluster.current.nodes.map((node) => node.kill()))

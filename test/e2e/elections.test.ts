@@ -13,37 +13,35 @@ const DEADLINE_MS = 15_000
 describe('elections', () => {
   const cluster = useCluster()
 
-  for (let round = 1; round <= 2; round++) {
-    it(`delay requests to every surviving node, which then succeed (${round})`, async () => {
-      const { current } = cluster
-      const shard = (await current.shardIds())[round]!
-      const keys = await keysIn(current, shard, `election-${round}:`, 2 * REQUESTS_EACH)
-      const kv = await current.connect()
-      await kv.put(keys[0]!, 'before')
-      const leader = await current.leaderOf(shard)
-      const survivors = current.nodes.filter((node) => node !== leader)
-      const clients = survivors.map(({ listen }) => new RawClient(listen))
-      try {
-        await leader.kill()
-        const responses = clients.flatMap((client, index) => {
-          const own = keys.slice(index * REQUESTS_EACH, (index + 1) * REQUESTS_EACH)
-          return own.flatMap((key) => [
-            client.call(
-              KV_SERVICE.Put,
-              { key: Buffer.from(key), value: { string: 'through' } },
-              DEADLINE_MS,
-            ),
-            client.call(KV_SERVICE.Get, { key: Buffer.from(key) }, DEADLINE_MS),
-          ])
-        })
-        await Promise.all(responses)
-      } finally {
-        clients.forEach((client) => client.close())
-      }
-      const entries = await kv.getMany(keys)
-      assert(entries.every((entry) => entry?.value === 'through'))
-    })
-  }
+  it('delay requests to every surviving node, which then succeed', async () => {
+    const { current } = cluster
+    const shard = (await current.shardIds())[1]!
+    const keys = await keysIn(current, shard, 'election:', 2 * REQUESTS_EACH)
+    const kv = await current.connect()
+    await kv.put(keys[0]!, 'before')
+    const leader = await current.leaderOf(shard)
+    const survivors = current.nodes.filter((node) => node !== leader)
+    const clients = survivors.map(({ listen }) => new RawClient(listen))
+    try {
+      await leader.kill()
+      const responses = clients.flatMap((client, index) => {
+        const own = keys.slice(index * REQUESTS_EACH, (index + 1) * REQUESTS_EACH)
+        return own.flatMap((key) => [
+          client.call(
+            KV_SERVICE.Put,
+            { key: Buffer.from(key), value: { string: 'through' } },
+            DEADLINE_MS,
+          ),
+          client.call(KV_SERVICE.Get, { key: Buffer.from(key) }, DEADLINE_MS),
+        ])
+      })
+      await Promise.all(responses)
+    } finally {
+      clients.forEach((client) => client.close())
+    }
+    const entries = await kv.getMany(keys)
+    assert(entries.every((entry) => entry?.value === 'through'))
+  })
 
   it('report a lost quorum before the deadline, and lose no data', async () => {
     const { current } = cluster

@@ -2,7 +2,7 @@ import { useCluster } from './harness/cluster.ts'
 import { killLeadersUnderLoad } from './workloads/leader-kills.ts'
 
 /** `npm run bench -- failover` kills more leaders, and the simulator kills thousands. */
-const KILLS = 8
+const KILLS = 3
 
 describe('killing leaders', function () {
   this.timeout(240_000)

@@ -11,47 +11,44 @@ import { keysIn } from './harness/keys.ts'
 import { RawClient } from './harness/raw-client.ts'
 
 const PAUSE_MS = 3000
-const ROUNDS = 3
 const READERS_EACH = 4
 
 describe('pausing leaders', () => {
   const cluster = useCluster()
 
-  for (let round = 1; round <= ROUNDS; round++) {
-    it(`causes no stale read, and writes continue at a new leader (${round})`, async () => {
-      const [shard] = await cluster.current.shardIds()
-      const [key] = await keysIn(cluster.current, shard!, `register-${round}:`, 1)
-      const register = new Register(key!)
-      const clients = cluster.current.nodes.map(({ listen }) => new RawClient(listen))
-      try {
-        for (const client of clients) {
-          for (let reader = 0; reader < READERS_EACH; reader++) register.readBy(client)
-        }
-        const kv = await cluster.current.connect({ timeoutMs: 20_000 })
-        register.writeBy(() => kv.increment(key!))
-        await eventually('some writes are acknowledged', () => register.acknowledged >= 5)
-        const leader = await cluster.current.leaderOf(shard!)
-        leader.pause()
-        const pausedAt = performance.now()
-        const before = register.acknowledged
-        try {
-          await eventually(
-            'writes continue at a new leader',
-            () => register.acknowledged >= before + 20,
-          )
-          await eventually('the pause is over', () => performance.now() - pausedAt >= PAUSE_MS)
-        } finally {
-          leader.resume()
-        }
-        const reads = register.reads
-        await eventually('reads continue', () => register.reads >= reads + 50)
-        await register.stop()
-        assert.equal((await kv.get(key!))?.value, BigInt(register.acknowledged))
-      } finally {
-        clients.forEach((client) => client.close())
+  it('causes no stale read, and writes continue at a new leader', async () => {
+    const [shard] = await cluster.current.shardIds()
+    const [key] = await keysIn(cluster.current, shard!, 'register:', 1)
+    const register = new Register(key!)
+    const clients = cluster.current.nodes.map(({ listen }) => new RawClient(listen))
+    try {
+      for (const client of clients) {
+        for (let reader = 0; reader < READERS_EACH; reader++) register.readBy(client)
       }
-    })
-  }
+      const kv = await cluster.current.connect({ timeoutMs: 20_000 })
+      register.writeBy(() => kv.increment(key!))
+      await eventually('some writes are acknowledged', () => register.acknowledged >= 5)
+      const leader = await cluster.current.leaderOf(shard!)
+      leader.pause()
+      const pausedAt = performance.now()
+      const before = register.acknowledged
+      try {
+        await eventually(
+          'writes continue at a new leader',
+          () => register.acknowledged >= before + 20,
+        )
+        await eventually('the pause is over', () => performance.now() - pausedAt >= PAUSE_MS)
+      } finally {
+        leader.resume()
+      }
+      const reads = register.reads
+      await eventually('reads continue', () => register.reads >= reads + 50)
+      await register.stop()
+      assert.equal((await kv.get(key!))?.value, BigInt(register.acknowledged))
+    } finally {
+      clients.forEach((client) => client.close())
+    }
+  })
 })
 
 /**

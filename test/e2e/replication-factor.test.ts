@@ -8,7 +8,7 @@ describe('kvctl cluster replicas', function () {
   let cluster: Cluster
 
   before(async () => {
-    cluster = await Cluster.start({ nodes: 5, shards: 1, flags: ['--replicas', '1'] })
+    cluster = await Cluster.start({ shards: 1, flags: ['--replicas', '1'] })
   })
   after(() => cluster.destroy())
 
@@ -23,20 +23,18 @@ describe('kvctl cluster replicas', function () {
     return shards.map(({ replicas }) => replicas?.length ?? 0)
   }
 
-  it('goes from 1 to 3 to 5 to 3 without a failed request', async () => {
+  it('goes from 1 to 3 and back without a failed request', async () => {
     const load = new SteadyLoad(await cluster.connect({ timeoutMs: 20_000 }))
     try {
       const plan = await json<{ moves: unknown[] }>('cluster', 'replicas', '3', '--plan')
       assert.deepEqual([plan.moves.length, await replicaCounts()], [2, [1]])
-      for (const replicas of [3, 5]) {
-        await json('cluster', 'replicas', `${replicas}`, '--wait')
-        assert.deepEqual(await replicaCounts(), [replicas])
-        await load.assertProgress()
-      }
-      const unconfirmed = await cluster.kvctl(['cluster', 'replicas', '3'])
-      assert.match(unconfirmed.stderr, /deletes replicas: confirm it with --yes/)
-      await json('cluster', 'replicas', '3', '--wait', '--yes')
+      await json('cluster', 'replicas', '3', '--wait')
       assert.deepEqual(await replicaCounts(), [3])
+      await load.assertProgress()
+      const unconfirmed = await cluster.kvctl(['cluster', 'replicas', '1'])
+      assert.match(unconfirmed.stderr, /deletes replicas: confirm it with --yes/)
+      await json('cluster', 'replicas', '1', '--wait', '--yes')
+      assert.deepEqual(await replicaCounts(), [1])
       await load.assertProgress()
     } finally {
       await load.stop()

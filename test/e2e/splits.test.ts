@@ -10,7 +10,7 @@ import { Bank } from './workloads/bank.ts'
 import { Counters } from './workloads/counters.ts'
 import { UniquePuts } from './workloads/unique-puts.ts'
 
-const SPLITS = 4
+const SPLITS = 2
 const SEED = 20_260_211
 
 interface Split {

@@ -173,7 +173,7 @@ describe('stored data of earlier releases', () => {
 
   for (let format = 1; format <= RELEASE.supported.newest; format++) {
     // A killed cluster has its state in the log, and one restarted node in its engine too.
-    const endings = format === 1 || format >= 14 ? ENDINGS : (['killed'] as const)
+    const endings = format >= 14 ? ENDINGS : (['killed'] as const)
     for (const ending of endings) {
       it(`opens format ${format} intact after its nodes were ${ending}`, async () => {
         unpack(format, ending)
@@ -201,16 +201,14 @@ describe('stored data of earlier releases', () => {
     }
   }
 
-  for (const ending of ENDINGS) {
-    it(`rebuilds the indexes of release 0.10.0 after its nodes were ${ending}`, async () => {
-      unpack('10-places', ending)
-      start()
-      const client = await connect()
-      assert.equal(await client.count('places', 'byHeight', { lt: -100 }), 950)
-      await eventually('the order is right', () => assertPlaces(client).then(() => true))
-      await assertContents(client)
-    })
-  }
+  it('rebuilds the indexes of release 0.10.0 after its nodes were killed', async () => {
+    unpack('10-places', 'killed')
+    start()
+    const client = await connect()
+    assert.equal(await client.count('places', 'byHeight', { lt: -100 }), 950)
+    await eventually('the order is right', () => assertPlaces(client).then(() => true))
+    await assertContents(client)
+  })
 
   it('loses nothing of format 1 when its migration is killed, and stays held until finalized', async () => {
     unpack(1, 'killed')

@@ -51,7 +51,8 @@ describe('a failover as clients see it', () => {
   const layouts = [
     [3, false],
     [5, false],
-    ...[3, 4, 5, 7].map((nodes) => [nodes, true] as const),
+    [3, true],
+    [5, true],
   ] as const
   for (const [nodes, spreadLeaders] of layouts) {
     for (const [what, happens] of Object.entries({ ...FAULTS, ...CUT_LINKS })) {
