@@ -83,7 +83,7 @@ describe('bad input', () => {
     ['a read in an unknown keyspace', 'KEYSPACE_UNKNOWN', { get: { keyspace: 'no', key: KEY } }],
     ['an unknown policy', 'INVALID_ARGUMENT', put({ onConflict: 99 })],
     ['a malformed context', 'CONFLICT', put({ context: Buffer.from('rubbish') })],
-    ['own dots in descending order', 'INVALID_ARGUMENT', put({ ownDots: [3, 2] })],
+    ['own dots', 'INVALID_ARGUMENT', put({ ownDots: [3] })],
     ['an increment of a string', 'TYPE_MISMATCH', { increment: { key: KEY, by: 1n } }],
     ['a list append to a string', 'TYPE_MISMATCH', { listAppend: { key: KEY, elements: [value] } }],
     ['too many operations', 'TXN_TOO_LARGE', { transact: { then: operations(1025) } }],

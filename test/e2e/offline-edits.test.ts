@@ -1,17 +1,13 @@
-/** The ledger of offline edits on real processes, also starting from the SDK of release 0.15.0. */
+/** The ledger of offline edits on real processes. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { SeededRandom } from '../../src/base/random.ts'
 import { isConflict, OfflineSession, type RingKvClient } from '../../src/client/index.ts'
-import type * as Sdk from '../../src/client/index.ts'
 import { Ledger, type Environment } from '../cluster/conflicts/offline-ledger.ts'
-import { olderBuild } from './harness/older-build.ts'
 import { Cluster } from './harness/real-cluster.ts'
 
-const RELEASE_0_15 = 'b6a426b5'
 const ACTORS = ['van', 'till']
 
 describe('offline edits on three real nodes', () => {
@@ -39,44 +35,6 @@ describe('offline edits on three real nodes', () => {
     await new Ledger({ ...environment, wait }, 1).run(150)
     assert.equal(kills, cluster.nodes.length)
     await cluster.revive()
-  })
-
-  it('each count once if a device changes to this SDK after a crash in a commit', async function () {
-    const older = olderBuild(RELEASE_0_15)
-    if (older === undefined) this.skip()
-    const clients: RingKvClient[] = []
-    try {
-      const sdk = (await import(older.sdk)) as typeof Sdk
-      for (const actor of ACTORS)
-        clients.push(await sdk.RingKv.connect(cluster.endpoints, { actor }))
-      for (let seed = 2; seed < 6; seed++) {
-        const random = new SeededRandom(seed)
-        const ledger = new Ledger(environment, seed, ['counter', 'list', 'taken list'])
-        const exports = clients.map((): string[] => [])
-        for (const [at, kv] of clients.entries()) {
-          const session = kv.offlineSession()
-          for (let round = 0; round < 3; round++) {
-            await ledger.edit(environment.office)
-            await session.fetch(kv, ledger.names)
-            for (let edits = 0; edits < 3; edits++) await ledger.edit(session)
-            exports[at]!.push(session.export())
-            // The device crashes before or during its last commit.
-            if (round < 2 || random.float() < 0.5) await session.commit(kv)
-          }
-        }
-        await ledger.run(
-          40,
-          exports.map((saved) => saved.at(-1)!),
-        )
-        for (const [at, saved] of exports.entries()) {
-          for (const text of saved.slice(0, -1))
-            await ledger.sync(environment.devices[at]!, OfflineSession.import(text))
-        }
-        await ledger.verify()
-      }
-    } finally {
-      await Promise.all(clients.map((kv) => kv.close()))
-    }
   })
 
   it('each count once in another cluster, into which a backup was restored', async () => {

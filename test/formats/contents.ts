@@ -138,26 +138,38 @@ export async function writeOfflineEdits(kv: Sdk.RingKvClient): Promise<void> {
 }
 
 /** From format 12 on: pages of pruned clock entries, and a key that was created again. */
-export async function writeLateEdits(kv: Sdk.RingKvClient, kvctl: Kvctl): Promise<void> {
+export async function writeLateEdits(
+  kv: Sdk.RingKvClient,
+  kvctl: Kvctl,
+  connect: (actor: string) => Promise<Sdk.RingKvClient>,
+): Promise<void> {
   await kvctl('config', 'set', 'clockActors=2')
   await setTimeout(1000)
   await kv.put('poll', 0n)
+  const votes = []
+  for (let number = 1; number <= 8; number++) {
+    const device = await connect(`device-${number}`)
+    const session = device.offlineSession()
+    await session.fetch(device, ['poll'])
+    session.increment('poll', 1n)
+    votes.push(() => session.commit(device).finally(() => device.close()))
+  }
+  for (const commit of votes.toReversed()) await commit()
   await kv.put('account', { owner: 'ada' })
   await kv.delete('account')
   await kv.put('account', { owner: 'bob' })
-  await assertLateEdits(kv)
 }
 
-/** Sends edits of the first versions. Those that are stored already must have no effect. */
+/** Sends edits of the first versions. Only the pruned entries show who has edited since. */
 export async function assertLateEdits(kv: Sdk.RingKvClient): Promise<void> {
   const first = async (key: string) =>
     kv.read(key, { at: (await kv.history(key)).versions.at(-1)!.timestamp })
-  const { context, timestamp } = await first('poll')
-  for (let device = 8; device > 0; device--) {
-    const edit = { actor: `device-${device}`, ownDots: [timestamp + device], keepExpiry: true }
-    await kv.put('poll', 1n, { context, ...edit })
-  }
   assert.equal(await kv.getInt('poll'), 8n)
+  const { context } = await first('poll')
+  const vote = (actor: string) => kv.put('poll', 1n, { context, actor, merge: { '': 'counter' } })
+  for (let device = 1; device <= 8; device++)
+    await assert.rejects(vote(`device-${device}`), { code: 'CONFLICT' })
+  assert.equal((await vote('device-9')).value, 9n)
   const stale = { context: (await first('account')).context }
   await assert.rejects(kv.put('account', { owner: 'ada', admin: true }, stale), {
     code: 'CONFLICT',
@@ -214,9 +226,10 @@ export async function writeOutlines(kv: Sdk.RingKvClient): Promise<void> {
   for (const [key, bytes] of Object.entries(MEDIUM_BYTES)) await kv.put(key, 'm'.repeat(bytes))
   // The first versions reach the engine as heads.
   await setTimeout(5_000)
-  const { context, timestamp } = await kv.read('medium')
-  const edit = { actor: 'tablet', context, ownDots: [timestamp + 1] }
-  await kv.put('medium', Buffer.alloc(MEDIUM_BYTES.medium, 7), edit)
+  const session = kv.offlineSession()
+  await session.fetch(kv, ['medium'])
+  session.put('medium', Buffer.alloc(MEDIUM_BYTES.medium, 7))
+  await session.commit(kv)
   await kv.put('medium-small', 'é'.repeat(MEDIUM_BYTES['medium-small']), { ttlMs: 30 * DAY_MS })
   await kv.put('medium-large', { text: 'n'.repeat(MEDIUM_BYTES['medium-large']) })
 }

@@ -1,5 +1,10 @@
 /** The SDK of the previous release, against nodes of this one. */
 import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
 import type * as Sdk from '../../src/client/index.ts'
 import { RingKv } from '../../src/client/index.ts'
 import { olderBuild } from '../e2e/harness/older-build.ts'
@@ -12,13 +17,14 @@ describe('the SDK of the previous release', function () {
   const cleanups: (() => unknown)[] = []
   let kv: Sdk.RingKvClient
   let sdk: typeof Sdk
+  let cluster: Cluster
   /** A client of this release. */
   let office: Sdk.RingKvClient
 
   before(async function () {
     const older = olderBuild()
     if (older === undefined) this.skip()
-    const cluster = await Cluster.start({ nodes: 1, shards: 2 })
+    cluster = await Cluster.start({ nodes: 1, shards: 2 })
     cleanups.unshift(() => cluster.destroy())
     sdk = (await import(older.sdk)) as typeof Sdk
     kv = await sdk.RingKv.connect(cluster.endpoints, { timeoutMs: 60_000, actor: 'ada' })
@@ -79,6 +85,45 @@ describe('the SDK of the previous release', function () {
       { context: sdk.contextFromText(sdk.contextToText(context)) },
     )
     assert.equal((await kv.get('draft'))!.expiry, entry.expiry)
+  })
+
+  it('keeps the expiry of the stored value in an offline increment', async () => {
+    await office.put('visits', 1n)
+    const session = kv.offlineSession()
+    await session.fetch(kv, ['visits'])
+    session.increment('visits', 2n)
+    await office.put('visits', 5n, { ttlMs: 3_600_000 })
+    const { expiry } = (await office.get('visits'))!
+    await session.commit(kv)
+    const entry = (await office.get('visits'))!
+    assert.deepEqual([entry.value, entry.expiry], [7n, expiry])
+  })
+
+  // A node refuses this backup unless the requests have `knows_receipts`.
+  it('backs up a keyspace that has receipts with its kvctl', async () => {
+    const session = kv.offlineSession()
+    await session.fetch(kv, ['sold'])
+    session.increment('sold', 1n)
+    await session.commit(kv)
+    using repository = mkdtempDisposableSync(join(tmpdir(), 'ringkv-older-sdk-'))
+    const env = { ...process.env, RINGKV_ENDPOINTS: cluster.endpoints.join(',') }
+    const kvctl = (...args: string[]) =>
+      promisify(execFile)(process.execPath, [olderBuild()!.kvctl, ...args], { env })
+    await kvctl('backup', 'create', repository.path)
+    await kvctl('restore', repository.path, '--keyspace', 'default', '--into', 'copy')
+    assert.equal(await office.getInt('sold', { keyspace: 'copy' }), 1n)
+  })
+
+  it('is refused with advice if the program passes ownDots', async () => {
+    const { context, timestamp } = await kv.put('dotted', 'kept')
+    const options = { context: context!, ownDots: [timestamp + 1] }
+    for (const call of [
+      () => kv.put('dotted', 'new', options),
+      () => kv.delete('dotted', options),
+      () => kv.transact((tx) => tx.put('dotted', 'new', options)),
+    ])
+      await assert.rejects(call, { code: 'INVALID_ARGUMENT', message: /offline session/ })
+    assert.equal((await kv.get('dotted'))!.timestamp, timestamp)
   })
 
   // That SDK fails unless the responses of the next two tests confirm their options.

@@ -55,13 +55,11 @@ const SAMPLES: Record<Member, ((use: Use, op: OperationName) => unknown) | undef
   omitValue: ({ serial }) => serial % 2 === 0,
   from: ({ serial }) => (serial % 2 === 0 ? 'front' : 'back'),
   context: undefined,
-  ownDots: undefined,
   onConflict: undefined,
   merge: undefined,
   ttlMs: undefined,
   ifAbsent: undefined,
   expiry: undefined,
-  keepExpiry: undefined,
   ifExists: undefined,
   end: undefined,
 }

@@ -4,15 +4,8 @@
  */
 import { wire } from './protobuf.ts'
 
-export const OVERWRITE_KEYS = { context: 1, ownDots: 1, onConflict: 1 }
-export const PUT_KEYS = {
-  ...OVERWRITE_KEYS,
-  merge: 1,
-  ttlMs: 1,
-  ifAbsent: 1,
-  expiry: 1,
-  keepExpiry: 1,
-}
+export const OVERWRITE_KEYS = { context: 1, onConflict: 1 }
+export const PUT_KEYS = { ...OVERWRITE_KEYS, merge: 1, ttlMs: 1, ifAbsent: 1, expiry: 1 }
 const PUT = { ...OVERWRITE_KEYS, value: 1, ...PUT_KEYS }
 const LIST_EDIT = { elements: 1, omitValue: 1 }
 const PATCH = { patch: 1, omitValue: 1, ifExists: 1 }

@@ -22,10 +22,12 @@ describe('a client that is ahead of a node by twice the clock bound', () => {
 
   afterEach(() => cluster.assertHealthy())
 
-  it('writes a dot of its own time', async () => {
+  it('commits an offline edit of its own time', async () => {
     const kv = await connect(500)
-    const ownDots = [kv.dispatcher.clusterClock.now()]
-    assert.equal((await run(kv.put('n', 1n, { ownDots }))).outcome, 'APPLIED')
+    const session = kv.offlineSession({ wallMicros: () => kv.dispatcher.clusterClock.now() })
+    await run(session.fetch(kv, ['n']))
+    session.put('n', 1n)
+    assert.equal((await run(session.commit(kv)))[0]!.outcome, 'APPLIED')
   })
 
   it('writes with the longest timeout', async () => {

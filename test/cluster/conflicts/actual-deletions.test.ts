@@ -2,16 +2,22 @@
 import assert from 'node:assert/strict'
 import { OLDEST_SERVED, RELEASE } from '../../../src/base/release.ts'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
-import { OFFLINE_FIELDS } from '../../../src/client/api/options/document-options.ts'
 import { describeConflict } from '../../../src/client/wire/conflicts.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
+import { typedValue } from '../../../src/client/wire/values.ts'
 import { absentContext } from '../../../src/versions/context.ts'
+import { put } from '../../shard/replica.ts'
 import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
+import { forward } from './older-gateway.ts'
 
 const ttlMs = 1_000
 const LONG = { ttlMs: 600_000 }
+
+/** A put of the phone, as the SDK of release 0.15 has sent it. */
+const putOlder = (value, parts) =>
+  cluster.waitFor(forward(cluster, 1, 'phone', put(key, typedValue(value), parts)))
 
 let cluster: RigCluster
 let sdk: RigSdk
@@ -80,16 +86,14 @@ describe('at the oldest cluster version that is served', () => {
     assert.doesNotMatch(text, /lww/)
   })
 
-  it('a put after an assumed expiry conflicts with a renewal', async () => {
+  it('a put with own dots after an assumed expiry conflicts with a renewal', async () => {
     const { context } = await run(home.put(key, ['bread'], { ttlMs }))
     await run(home.put(key, ['bread'], LONG))
     await cluster.time.pass(ttlMs)
     const ownDots = [phone.core.dispatcher.clusterClock.now()]
-    const put = phone.put(key, ['bread', 'milk'], {
-      context: absentContext(1, key, context!),
-      ownDots,
-    })
-    assert.equal(await outcomeOf(put), 'INCOMPATIBLE')
+    const edit = { context: absentContext(1, key, context!), ownDots }
+    const { rejection } = await putOlder(['bread', 'milk'], edit)
+    assert.equal(rejection.conflicts[0].conflict.reason, 'INCOMPATIBLE')
   })
 
   it('a put that repeats an expiry keeps the renewed one', async () => {
@@ -104,8 +108,8 @@ describe('at the oldest cluster version that is served', () => {
 
   it('a delete and put, as the SDK of release 0.15 sends them, hide the old value from a form', async () => {
     const { context, timestamp } = await run(home.put(key, { owner: 'first', role: 'user' }))
-    const dots = { ownDots: [timestamp + 2], [OFFLINE_FIELDS]: { deletedAt: timestamp + 1 } }
-    await run(phone.put(key, { owner: 'second', role: 'user' }, { context, ...dots }))
+    const dots = { ownDots: [timestamp + 2], deletedAt: timestamp + 1 }
+    await putOlder({ owner: 'second', role: 'user' }, { context, ...dots })
     const form = home.put(key, { owner: 'first', role: 'admin' }, { context })
     assert.equal(await outcomeOf(form), 'INCOMPATIBLE')
   })
@@ -288,12 +292,7 @@ describe('at the newest cluster version', () => {
   it('an offline delete that a commit has stored does not hide the new value again', async () => {
     const { context } = await run(home.put(key, { a: 0, b: 0 }))
     const dot = phone.core.dispatcher.clusterClock.now() + 10
-    const write = (ownDots: number[], value) =>
-      run(
-        phone.transactOnce({
-          then: [{ op: 'put', key, value, context, ownDots, [OFFLINE_FIELDS]: { deletedAt: dot } }],
-        }),
-      )
+    const write = (ownDots, value) => putOlder(value, { context, ownDots, deletedAt: dot })
     await write([dot], { a: 1, b: 0 })
     const form = await run(home.read(key))
     await write([dot, dot + 1], { a: 2, b: 0 })

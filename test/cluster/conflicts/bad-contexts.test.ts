@@ -1,5 +1,5 @@
 /**
- * Malformed or forged contexts, dots and ids, sent through a gateway: each gets a specific error
+ * Malformed or forged contexts and ids, sent through a gateway: each gets a specific error
  * and changes nothing.
  */
 import assert from 'node:assert/strict'
@@ -52,7 +52,7 @@ function forged(change: (context: Context) => Context): Uint8Array {
   return encodeContext(KEYSPACE, keyOfText(KEY), change(peekContext(context)!))
 }
 
-describe('bad contexts, dots and ids', () => {
+describe('bad contexts and ids', () => {
   before(async () => {
     cluster = await RigCluster.started({ nodes: 1, seed: 21 })
     sdk = new RigSdk(cluster)
@@ -113,41 +113,12 @@ describe('bad contexts, dots and ids', () => {
     await invalid({ context: new Uint8Array(0) }, 'INVALID_ARGUMENT', /context is empty/)
   })
 
-  it('client dots must increase, exceed their context, and stay within the limit', async () => {
-    await invalid(
-      { context, ownDots: [version + 2, version + 1] },
-      'INVALID_ARGUMENT',
-      /increasing/,
-    )
-    await invalid(
-      { context, ownDots: [version + 1, version + 1] },
-      'INVALID_ARGUMENT',
-      /increasing/,
-    )
-    await invalid({ context, ownDots: [version] }, 'INVALID_ARGUMENT', /above every counter/)
-    await invalid({ context, ownDots: [0] }, 'INVALID_ARGUMENT', /positive/)
-    const many = Array.from({ length: 2000 }, (_, i) => version + 1 + i)
-    await invalid({ context, ownDots: many }, 'INVALID_ARGUMENT', /2000 own dots, more than/)
-  })
-
-  it('client dots need an actor, and must not be dated in the future', async () => {
-    const nobody = await sdk.connect('')
-    const ownDots = [version + 1]
-    const error = await sdk.errorOf(nobody.put(KEY, 'forged', { context, ownDots }))
-    assert.match(error.message, /must name its actor/)
-    const ahead = cluster.node(1).time.wallMicros() + 3_600_000_000
-    await invalid({ context, ownDots: [ahead] }, 'CLOCK_AHEAD', /ahead of the store's clock/)
-  })
-
   it('future and negative timestamps are rejected', async () => {
     const later = cluster.node(1).time.wallMicros() + 3_600_000_000
     const error = await sdk.errorOf(client.get(KEY, { at: later }))
     assert.equal(error.code, 'CLOCK_AHEAD')
     for (const at of [-1, 0.5, Number.NaN, 2 ** 60]) {
       assert.equal((await sdk.errorOf(client.get(KEY, { at }))).code, 'INVALID_ARGUMENT', `${at}`)
-    }
-    for (const dot of [-1, 0.5, 2 ** 60]) {
-      await invalid({ context, ownDots: [dot] }, 'INVALID_ARGUMENT', /own dot must be an integer/)
     }
     for (const expiry of [-1, 0.5, 2 ** 60]) {
       await invalid({ expiry }, 'INVALID_ARGUMENT', /expiry/)

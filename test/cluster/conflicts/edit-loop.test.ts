@@ -53,31 +53,7 @@ describe('the edit loop', () => {
 
   it('returns no clock of a value that the writer has not seen', async () => {
     const patched = await run(kv.mergePatch('unseen', { a: 1 }, { omitValue: true }))
-    const early = cluster.node(1).node.clock.peek()
-    await run(bob.put('unseen', 'theirs'))
-    const lost = await run(kv.put('unseen', 'mine', { ownDots: [early], onConflict: 'lww' }))
-    assert.equal(lost.outcome, 'LOST')
-    for (const { context, stored } of [patched, lost])
-      assert.deepEqual([clockOf(context!).counters, stored], [{}, undefined])
-  })
-
-  it("returns no context of another writer's version for a replayed edit or its retry", async () => {
-    const ada = cluster.client(1)
-    const ownDots = [cluster.node(1).node.clock.peek()]
-    const put = { key: Buffer.from('replayed'), value: { string: 'mine' }, ownDots }
-    const send = async (header: ReturnType<typeof ada.header>) =>
-      (await run(ada.ask({ put: { ...put, header } }))).written!
-    assert((await send(ada.header())).context!.length > 0)
-    const theirs = await run(bob.put('replayed', 'theirs'))
-    // The first request is deduplicated by its own dot, and the second by its operation id.
-    const header = ada.header()
-    for (const { timestamp, context } of [await send(header), await send(header)]) {
-      assert.equal(timestamp, theirs.timestamp)
-      await assert.rejects(run(kv.put('replayed', 'again', { context: context! })), {
-        code: 'CONFLICT',
-      })
-    }
-    assert.equal(await valueOf('replayed'), 'theirs')
+    assert.deepEqual([clockOf(patched.context!).counters, patched.stored], [{}, undefined])
   })
 
   it('returns contexts from a transaction on request, for the last write of each key', async () => {

@@ -94,22 +94,6 @@ describe('offline edits of more devices than a clock holds', () => {
     assert.equal((await run(home.getJson<{ by: string }>('status')))!.by, 'device-3')
   })
 
-  it('change nothing if a transaction repeats one and reads it back', async () => {
-    const { context, timestamp } = await run(home.put('stock', 0n))
-    const first = { context: context!, ownDots: [timestamp + 1] }
-    await run(home.put('stock', 100n, first))
-    for (const commit of await editAll(['stock'], (edits, key) => edits.increment(key))) {
-      await run(commit())
-    }
-    await sdk.conflictsOf(
-      home.transact((tx) => {
-        tx.put('stock', 100n, first)
-        return tx.get('stock')
-      }),
-    )
-    assert.equal(await run(home.getInt('stock')), BigInt(DEVICES + 100))
-  })
-
   it('are not applied again once their history has been collected', async () => {
     await run(home.put('name', 'first'))
     const commits = await editAll(['name'], (session, key) =>

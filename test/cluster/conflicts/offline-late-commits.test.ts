@@ -1,10 +1,14 @@
 /** Offline edits that are committed after the key's clock was pruned, or its expiry changed. */
 import assert from 'node:assert/strict'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
+import { OFFLINE_FIELDS } from '../../../src/client/api/options/document-options.ts'
 import type { Value } from '../../../src/client/wire/values.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
+import { int, put as loggedPut } from '../../shard/replica.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
+import { operationOf } from './offline-writes.ts'
+import { forward } from './older-gateway.ts'
 
 type Edit = (session: OfflineSession) => void
 
@@ -200,8 +204,9 @@ describe('the expiry after an offline edit', () => {
     const { context } = await run(home.put(key, 0n))
     const { timestamp } = await run(home.put(key, 0n, late))
     const expected = await expiryNow()
-    const options = { context: context!, ownDots: [timestamp + 1], keepExpiry: true }
-    assert.equal((await run(till.put(key, 1n, { ...options, onConflict: 'lww' }))).outcome, 'WON')
+    const edit = { context, ownDots: [timestamp + 1], keepExpiry: true, policy: 'lww' }
+    const { result } = await run(forward(cluster, 1, 'till', loggedPut(key, int(1), edit)))
+    assert.equal(result.outcome, 'WON')
     assert.equal(await expiryNow(), expected)
   })
 
@@ -226,20 +231,6 @@ describe('the expiry after an offline edit', () => {
   })
 })
 
-describe('puts with dots of their own', () => {
-  it('conflict if both sides moved an element, and do not restore an expiry', async () => {
-    await start()
-    key = `key-${++serial}`
-    await run(home.put(key, Array.from('abcd'), { ttlMs: 60_000 }))
-    const { context, expiry, timestamp } = (await run(home.get(key)))!
-    await run(home.put(key, Array.from('bcad')))
-    const move = till.put(key, Array.from('bcda'), { context, ownDots: [timestamp + 2] })
-    assert.equal((await sdk.errorOf(move)).code, 'CONFLICT')
-    await run(home.put(key, Array.from('abcdx'), { context, expiry, ownDots: [timestamp + 1] }))
-    assert.equal(await expiryNow(), 0)
-  })
-})
-
 describe('an offline edit that loses in a cross-shard transaction', () => {
   it('leaves the stored value and expiry for a later get', async () => {
     await start()
@@ -247,7 +238,13 @@ describe('an offline edit that loses in a cross-shard transaction', () => {
     await run(home.put(lost, 'base'))
     const { context, timestamp } = (await run(home.get(lost)))!
     await run(home.put(lost, 'theirs', { ttlMs: 60_000 }))
-    const edit = { context, ownDots: [timestamp + 1], onConflict: 'lww' } as const
+    const { offline } = operationOf({
+      key: lost,
+      base: 'base',
+      value: 'mine',
+      date: timestamp,
+    }).put!
+    const edit = { context, onConflict: 'lww', [OFFLINE_FIELDS]: { offline } } as const
     const then = [
       { op: 'put', key: lost, value: 'mine', ...edit },
       { op: 'put', key: other, value: 'v' },

@@ -73,10 +73,10 @@ export class Ledger {
   private readonly devices: Device[]
   private readonly lateRequests: (() => Promise<unknown>)[] = []
 
-  constructor(environment: Environment, seed: number, kinds = Object.keys(KINDS)) {
+  constructor(environment: Environment, seed: number) {
     this.environment = environment
     this.random = new SeededRandom(seed)
-    this.keys = kinds.map((name) => {
+    this.keys = Object.keys(KINDS).map((name) => {
       return { ...KINDS[name], name, key: `${name} ${seed}`, made: 0 }
     })
     this.devices = environment.devices.map((kv) => ({ kv, sessions: [], exports: [], offset: 0 }))
@@ -99,9 +99,9 @@ export class Ledger {
   }
 
   /** @param exports for each device, the export that it starts from */
-  async run(steps: number, exports: readonly string[] = []): Promise<void> {
-    for (const [at, device] of this.devices.entries()) {
-      const session = this.open(device, exports[at])
+  async run(steps: number): Promise<void> {
+    for (const device of this.devices) {
+      const session = this.open(device, undefined)
       await this.untilDone(() => session.fetch(device.kv, this.names))
       device.sessions.push(session)
       device.exports.push(session.export())

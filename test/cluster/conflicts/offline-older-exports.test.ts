@@ -1,8 +1,11 @@
 /** Exports in format 1, whose edits the SDK of an earlier release may have committed. */
 import assert from 'node:assert/strict'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
+import { typedValue } from '../../../src/client/wire/values.ts'
+import { put as loggedPut } from '../../shard/replica.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
+import { forward } from './older-gateway.ts'
 
 describe('an export of a release before 0.16.0', () => {
   let cluster: RigCluster
@@ -51,9 +54,12 @@ describe('an export of a release before 0.16.0', () => {
     return OfflineSession.import(text, { wallMicros: () => 0, ...options })
   }
 
-  /** Commits as the older SDK does. */
-  const commitOlder = (local: string) =>
-    till.put(key, Array.from(local), { context: read.context, ownDots: [dateOf(local.at(-1)!)] })
+  /** Commits as the older SDK did. */
+  async function commitOlder(local: string): Promise<void> {
+    const edit = { context: read.context, ownDots: [dateOf(local.at(-1)!)] }
+    const write = loggedPut(key, typedValue(Array.from(local)), edit)
+    assert.equal((await forward(cluster, 1, 'till', write)).kind, 'written')
+  }
 
   before(async () => {
     cluster = await RigCluster.started({ nodes: 1, settings: { initialShards: 2 } })

@@ -1,9 +1,11 @@
 /** The contexts that a write returns vouch only for a value that the writer has sent or read. */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
+import { OFFLINE_FIELDS } from '../../../src/client/api/options/document-options.ts'
 import { describeConflict, type WriteResult } from '../../../src/client/index.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
+import { operationOf } from './offline-writes.ts'
 
 type Result = WriteResult<unknown>
 
@@ -64,8 +66,10 @@ describe('the contexts of a write', () => {
     'a put that has lost': [
       ['a', 'theirs'],
       async (key, context) => {
-        const ownDots = [(await kv.get(key))!.timestamp - 1]
-        const lost = await kv.put(key, 'mine', { context, ownDots, onConflict: 'lww' })
+        const date = (await kv.get(key))!.timestamp - 1
+        const { offline } = operationOf({ key, base: 'a', value: 'mine', date }).put!
+        const edit = { context, onConflict: 'lww', [OFFLINE_FIELDS]: { offline } } as const
+        const lost = await kv.put(key, 'mine', edit)
         assert.equal(lost.outcome, 'LOST')
         return lost
       },

@@ -271,9 +271,7 @@ describe('a receipt', () => {
       changed({ baseSplice: { ...splice, middle: Buffer.from('x') } }),
       changed({ baseDigest: Buffer.alloc(7) }),
       changed({ tests: '[{"op":"remove","path":"/a"}]' }),
-      { ...good, ownDots: [1] },
       { ...good, keepExpiry: false, ttlMicros: 1 },
-      { ...good, deletedAt: 1 },
     ]
     const requests = [
       ...puts.map((put) => ({ transact: { then: [{ put }] } })),

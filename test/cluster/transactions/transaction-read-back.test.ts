@@ -41,7 +41,6 @@ const EDITS: Record<string, Edits> = {
   deletions: { base: 'a', theirs: undefined, mine: undefined },
   'delete and edit': { base: 'a', theirs: 'b', mine: undefined },
   'own policy': { ...LINES, options: { onConflict: 'text' } },
-  'offline edit': { ...COUNTER, options: { ownDots: [] } },
   'then increment': { ...COUNTER, then: (tx, key) => tx.increment(key, 100n) },
   'then append': { ...LIST, then: (tx, key) => tx.listAppend(key, ['z']) },
   'then patch': { ...FIELDS, then: (tx, key) => tx.mergePatch(key, { c: 3 }) },
@@ -66,10 +65,9 @@ describe('reading back a write in a transaction', () => {
     const set = (value: AnyValueInput | undefined) =>
       value === undefined ? client.delete(key) : client.put(key, value)
     if (edits.base !== undefined) await set(edits.base)
-    const { context, timestamp } = await client.read(key)
+    const { context } = await client.read(key)
     await set(edits.theirs)
-    const dots = edits.options?.ownDots && { ownDots: [timestamp + 1] }
-    const options = { ...edits.options, ...dots, context }
+    const options = { ...edits.options, context }
     try {
       const seen = await client.transact(async (tx) => {
         if (edits.mine === undefined) tx.delete(key, options)

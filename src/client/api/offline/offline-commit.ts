@@ -388,19 +388,19 @@ function writeOf(
     ...(onConflict && { onConflict }),
   }
   if (value === undefined) return { op: 'delete', ...target, [OFFLINE_FIELDS]: { offline } }
-  const keepExpiry = start === 'same' && expiry === base.expiry
-  const put = { op: 'put', value: untypedValue(value), expiry, keepExpiry, ...target } as const
+  const fields = { offline, keepExpiry: start === 'same' && expiry === base.expiry }
+  const put = { op: 'put', value: untypedValue(value), expiry, ...target } as const
   if (documentRules === undefined) {
     const rule = (options.merge ?? defaults.merge)?.['']
     const fits = rule !== undefined && rule === WHOLE_VALUE_RULES[value.type]
-    return { ...put, ...(fits && { merge: { '': rule } }), [OFFLINE_FIELDS]: { offline } }
+    return { ...put, ...(fits && { merge: { '': rule } }), [OFFLINE_FIELDS]: fields }
   }
   const editTimes = {
     since: Math.min(log[0]!.date, date),
     fields: order?.fields.map((field) => ({ ...field, location: fromUtf8(field.location) })) ?? [],
   }
   const examinedAt = order?.timestamp ?? null
-  return { ...put, merge: documentRules, [OFFLINE_FIELDS]: { offline, editTimes, examinedAt } }
+  return { ...put, merge: documentRules, [OFFLINE_FIELDS]: { ...fields, editTimes, examinedAt } }
 }
 
 /** Equal elements can hide from a diff where they were added, so the write says it. */

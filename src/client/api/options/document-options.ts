@@ -45,7 +45,7 @@ export const OFFLINE_FIELDS = Symbol('offline fields')
 export interface OfflineFields {
   readonly [OFFLINE_FIELDS]?: Pick<
     wire.PutRequest.$Properties,
-    'offline' | 'editTimes' | 'examinedAt'
+    'offline' | 'keepExpiry' | 'editTimes' | 'examinedAt'
   >
 }
 

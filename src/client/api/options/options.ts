@@ -164,11 +164,6 @@ export interface OverwriteOptions extends WriteOptions {
    * unconditionally.
    */
   readonly context?: Uint8Array | undefined
-  /**
-   * Increasing counters of this client's own edits made offline on top of `context`. Requires the
-   * `actor` option of `connect`. `OfflineSession` does not use them. Default: none.
-   */
-  readonly ownDots?: Iterable<number> | undefined
   /** The conflict policy for this write. Default: the keyspace's policy. */
   readonly onConflict?: Policy | undefined
 }
@@ -187,11 +182,6 @@ export interface PutOptions extends OverwriteOptions {
    * seconds or milliseconds is rejected. Cannot be combined with `ttlMs`. Default: never.
    */
   readonly expiry?: number | DateInput | undefined
-  /**
-   * With `ownDots`: keep the expiry of the stored value. `expiry` then applies only if the key has
-   * no value. Default: false.
-   */
-  readonly keepExpiry?: boolean | undefined
   /**
    * For a document: how to merge the fields that both sides changed. For an integer,
    * `{ '': 'counter' }` adds up both changes. For a list, `{ '': 'position' }` merges index by

@@ -194,7 +194,7 @@ export class Overlay {
       : editedVersion(current, value, at, incarnation, '', expiry)
   }
 
-  /** Evaluates a write with a context or own dots, and pins its result. */
+  /** Evaluates a write with a context, and pins its result. */
   private async compare(
     write: BufferedWrite,
     current: Version | undefined,
@@ -217,9 +217,8 @@ export class Overlay {
       clockMaxAheadMicros: Infinity,
       valueByteLimit: Infinity,
       gcPoint: NEVER,
-      // Only the shard knows them. If they hide an edit of this actor, it rejects a write without
-      // own dots, but may accept one with own dots as a duplicate.
-      prunedDots: incoming.ownDots.length === 0 ? [] : undefined,
+      // Only the shard knows them. If they hide an edit of this actor, it rejects the write.
+      prunedDots: [],
       base: 'unfetched',
     }
     let evaluation = evaluateWrite(input)
@@ -241,10 +240,6 @@ export class Overlay {
         operation.put ? { put: withPolicy } : { delete: withPolicy },
         ...this.pin(request, evaluation, head),
       ]
-    } else if (evaluation.kind === 'conflict' && incoming.ownDots.length > 0) {
-      // A duplicate writes nothing, so only the second guard would conflict.
-      const guard = this.pin(request, evaluation, head)
-      write.pinned = [operation, ...guard, ...guard]
     }
     // A rejected write reads back as it was given, and the commit explains the rejection.
     return 'version' in evaluation ? evaluation.version : this.apply(operation, current)
@@ -255,7 +250,7 @@ export class Overlay {
     const target = { keyspace: request.keyspace!, key: request.key! }
     if (evaluation.kind === 'conflict') {
       // If the shard accepts a write on a missing value, it stores the write as it reads back.
-      if (evaluation.explanation.theirs?.value === undefined && !request.ownDots?.length) return []
+      if (evaluation.explanation.theirs?.value === undefined) return []
       // This has no effect after a rejection, and conflicts if the shard has accepted the write.
       const guard = { ...target, context: head.context, onConflict: encodePolicy('abort') }
       return head.context.length > 0 ? [{ delete: guard }] : []
@@ -273,9 +268,8 @@ export class Overlay {
     return {
       value: valueOf(request.value),
       expiry: timestamp(request.expiry ?? 0),
-      keepExpiry: request.keepExpiry === true,
       context: context ? (peekContext(context) ?? 'invalid') : 'none',
-      ownDots: request.ownDots ?? [],
+      ownDots: [],
       actor: this.actor,
       ifAbsent: request.ifAbsent === true,
       author: '',
@@ -313,8 +307,7 @@ function overwriteOf(operation: Operation): Overwrite | undefined {
 
 /** Whether the shard compares the write with the versions that its writer has seen. */
 function compares(operation: Operation): boolean {
-  const request = overwriteOf(operation)
-  return Boolean(request?.context) || Boolean(request?.ownDots?.length)
+  return Boolean(overwriteOf(operation)?.context)
 }
 
 /** Whether the result of a write does not depend on the stored version. */

@@ -589,7 +589,7 @@ function withOptions(operation: AnyWriteOperation, options: unknown): AnyWriteOp
 
 /** An iterator that was created outside the body must give every attempt the same items. */
 function withArrays(operation: AnyWriteOperation, origin: object): AnyWriteOperation {
-  const name = operation.op === 'patch' ? 'patch' : 'elements' in operation ? 'elements' : 'ownDots'
+  const name = operation.op === 'patch' ? 'patch' : 'elements'
   const given = (operation as Partial<Record<typeof name, unknown>>)[name]
   if (Array.isArray(given) || !isIterable(given)) return operation
   return { ...operation, [name]: itemsOf(`the ${name} of a write`, given, origin) }

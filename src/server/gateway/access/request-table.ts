@@ -232,9 +232,9 @@ function checkEdit(authorizer: Authorizer, { keyspace, key }: KeyRef): void {
 }
 
 function checkOverwrite(authorizer: Authorizer, write: Overwrite): void {
-  const { keyspace, key, context, ownDots, ifAbsent, offline } = write
+  const { keyspace, key, context, ifAbsent, offline } = write
   authorizer.key('write', keyspace, key)
-  const isBlindWrite = !context?.length && !ownDots?.length && ifAbsent !== true && !offline
+  const isBlindWrite = !context?.length && ifAbsent !== true && !offline
   if (!isBlindWrite) authorizer.key('read', keyspace, key)
 }
 

@@ -109,14 +109,12 @@ export function storedRulesOf(
 
 /** @throws RingKvError INVALID_ARGUMENT */
 export function decodeEditTimes(
-  { value, ownDots, offline }: OperationOf<'put'>,
+  { value, offline }: OperationOf<'put'>,
   times: wire.EditTimes.$Properties,
 ): EditTimes {
   const since = times.since ?? 0
-  if (value.type !== 'json' || since === 0 || since > (offline?.date ?? ownDots.at(-1) ?? 0)) {
-    throw invalid(
-      'edit times need a document, and a `since` from 1 to the last own dot or the date',
-    )
+  if (value.type !== 'json' || since === 0 || since > (offline?.date ?? 0)) {
+    throw invalid('edit times need an offline write of a document, and a `since` up to its date')
   }
   const fields = (times.fields ?? []).map(({ location, theirs, mineIsLater }) => ({
     location: toUtf8(location ?? ''),

@@ -29,7 +29,6 @@ export function withOffline<Write extends OperationOf<'put' | 'delete'>>(
   write: Write,
   request: wire.OfflineWrite.$Properties,
 ): Write {
-  if (write.ownDots.length > 0) throw invalid('an offline write cannot have own dots')
   const date = request.date ?? 0
   if (date === 0) throw invalid('an offline write needs a date')
   const start = OFFLINE_STARTS[request.start ?? 0]

@@ -32,17 +32,12 @@ type Put = Extract<WriteOperation, { op: 'put' }>
 
 const NO_DOTS: readonly number[] = []
 
-/**
- * Maximum own dots per write, which limits the offline commits of one key between two reads of it.
- * It bounds the list that a shard must search.
- */
-const OWN_DOTS_MAX = 1024
-
 /** @throws RingKvError */
 export function decodePut(
   context: RequestContext,
   request: wire.PutRequest.$Properties,
 ): WriteOperation {
+  refuseOwnDots(request)
   const { id: keyspace, collections } = keyspaceOf(context, request.keyspace)
   const key = writtenKeyOf(context, request.key)
   const value = decodeValueOf(context, key, request.value)
@@ -54,7 +49,7 @@ export function decodePut(
     value,
     expiry: timestamp(request.expiry ?? 0),
     context: bytesOf(request.context),
-    ownDots: decodeOwnDots(request.ownDots),
+    ownDots: NO_DOTS,
     policy: decodePolicy(request.onConflict),
     ifAbsent: request.ifAbsent ?? false,
   }
@@ -63,26 +58,13 @@ export function decodePut(
     put = { ...put, mergeRules: decodeRules(context, value, request.merge) }
   if (collections !== undefined) put = withStoredRules(put, collections)
   if (request.editTimes) put = { ...put, editTimes: decodeEditTimes(put, request.editTimes) }
-  if (request.deletedAt || request.examinedAt) put = withOfflineTimes(put, request)
+  if ((request.examinedAt || request.keepExpiry) && !put.offline)
+    throw invalid('only an offline write can have examined_at or keep_expiry')
+  if (request.examinedAt) put = { ...put, examinedAt: request.examinedAt }
+  if (request.keepExpiry) put = { ...put, keepExpiry: true }
   const problem = expiryProblem(put.expiry)
   if (problem !== undefined) throw invalid(problem)
-  const ttlMicros = request.ttlMicros ?? 0
-  if (request.keepExpiry !== true) return ttlMicros === 0 ? put : withTtl(put, ttlMicros)
-  if (ttlMicros !== 0 || (put.ownDots.length === 0 && !put.offline)) {
-    throw invalid('only an offline edit (with own dots) without a TTL can keep the expiry')
-  }
-  return { ...put, keepExpiry: true }
-}
-
-function withOfflineTimes(put: Put, { deletedAt, examinedAt }: wire.PutRequest.$Properties): Put {
-  if ((put.ownDots.length === 0 && !put.offline) || (deletedAt ?? 0) > (put.ownDots.at(-1) ?? 0)) {
-    throw invalid('deleted_at and examined_at need own dots, and deleted_at is at most the last')
-  }
-  return {
-    ...put,
-    ...(deletedAt ? { deletedAt } : undefined),
-    ...(examinedAt ? { examinedAt } : undefined),
-  }
+  return request.ttlMicros ? withTtl(put, request.ttlMicros) : put
 }
 
 /** The TTL takes precedence over an expiry that the client has also sent. */
@@ -96,12 +78,13 @@ export function decodeDelete(
   context: RequestContext,
   request: wire.DeleteRequest.$Properties,
 ): WriteOperation {
+  refuseOwnDots(request)
   const write = {
     op: 'delete',
     keyspace: keyspaceOf(context, request.keyspace).id,
     key: keyOf(context, request.key),
     context: bytesOf(request.context),
-    ownDots: decodeOwnDots(request.ownDots),
+    ownDots: NO_DOTS,
     policy: decodePolicy(request.onConflict),
   } as const
   return request.offline ? withOffline(context, write, request.offline) : write
@@ -137,18 +120,13 @@ export function decodeListEdit(
   return request.omitValue === true ? { ...edit, omitValue: true } : edit
 }
 
-function decodeOwnDots(dots: readonly number[] | null | undefined): readonly number[] {
-  if (dots === null || dots === undefined || dots.length === 0) return NO_DOTS
-  if (dots.length > OWN_DOTS_MAX) {
-    throw invalid(
-      `${dots.length} own dots, more than the limit of ${OWN_DOTS_MAX}; ` +
-        'read the key again and continue from that version',
-    )
-  }
-  for (let i = 1; i < dots.length; i++) {
-    if (dots[i]! <= dots[i - 1]!) throw invalid('own dots must be increasing')
-  }
-  return dots
+/** SDKs before 0.16.0 send these fields. Ignoring them could apply an offline edit twice. */
+function refuseOwnDots({ ownDots, deletedAt }: wire.PutRequest.$Properties): void {
+  if (!ownDots?.length && !deletedAt) return
+  throw invalid(
+    'own_dots and deleted_at are no longer supported: commit offline edits with an offline ' +
+      'session of SDK 0.16.0 or newer, which imports older exports, or set the field "offline"',
+  )
 }
 
 /** A write's result with the contexts of `WriteResponse`, if the writer may have them. */

@@ -214,16 +214,15 @@ function keysToReadBefore(operations: readonly TransactOperation[], outcomes: Ou
 }
 
 /**
- * The keys to read at the commit timestamp: those whose last write returns a value, may be a
- * duplicate, or is followed by a get.
+ * The keys to read at the commit timestamp: those whose last write returns a value, or is followed
+ * by a get.
  */
 function keysToReadAfter(operations: readonly TransactOperation[], outcomes: Outcomes): KeyRef[] {
   const isWrittenLater = laterWrites(operations)
   let write = 0
   return operations.filter((operation, i) => {
     if (operation.op === 'get') return !isWrittenLater[i]!
-    const isNeeded = returnsValue(operation, outcomes[write++]!) || mayBeDuplicate(operation)
-    return isNeeded && !isWrittenLater[i]!
+    return returnsValue(operation, outcomes[write++]!) && !isWrittenLater[i]!
   })
 }
 
@@ -242,7 +241,7 @@ export function laterWrites(operations: readonly TransactOperation[]): boolean[]
 
 /** The result of each write as in the original response; undefined if any of them is unknown. */
 function rebuildWriteResults(
-  { operations, participants, at }: CommittedTransaction,
+  { operations, at }: CommittedTransaction,
   outcomes: Outcomes,
   before: Rows,
   after: Rows,
@@ -268,11 +267,7 @@ function rebuildWriteResults(
     }
     const row = after.get(name)
     if (!returnsValue(operation, outcome)) {
-      // For a write that had already been applied, a one-phase commit returns the original
-      // timestamp.
-      const mayPredateCommit = participants.length === 0 && mayBeDuplicate(operation)
-      if (mayPredateCommit && (row === undefined || isWrittenLater[i]!)) return undefined
-      written.push({ outcome, timestamp: mayPredateCommit ? row!.timestamp : at, value: undefined })
+      written.push({ outcome, timestamp: at, value: undefined })
       continue
     }
     const returned = isWrittenLater[i]! ? value : row?.timestamp === at ? valueIn(row, at) : 'lost'
@@ -292,11 +287,6 @@ function valueIn(row: ReadRow | undefined, at: Timestamp): IntermediateValue {
 /** Whether the write carries a context, so that its outcome may be other than `APPLIED`. */
 function hasContext(operation: WriteOperation): boolean {
   return (operation.op === 'put' || operation.op === 'delete') && !isBlind(operation)
-}
-
-/** Whether the write may have been applied earlier under another operation id. */
-function mayBeDuplicate(operation: WriteOperation): boolean {
-  return (operation.op === 'put' || operation.op === 'delete') && operation.ownDots.length > 0
 }
 
 /** Whether the write's result has the key's new value. */

@@ -272,9 +272,7 @@ class WriteRequest {
     const { write, token, deadlineMs } = this
     const isPutOrDelete = write.op === 'put' || write.op === 'delete'
     const hasValue = isPutOrDelete ? outcome === 'MERGED' : !('omitValue' in write)
-    // An edit that was stored earlier is recorded with the newest version, which may be another's.
-    const mayBeReplay = isPutOrDelete && write.ownDots.length > 0 && outcome === 'APPLIED'
-    const hasContext = revealsVersion(write, outcome) && !mayBeReplay
+    const hasContext = revealsVersion(write, outcome)
     if (!hasValue && !hasContext) {
       this.finish(withoutValue)
       return

@@ -151,7 +151,6 @@ describe('client: several things', () => {
       (given) => client.batchPut(given),
       (given) => client.listAppend('a', given),
       (given) => client.patch('a', given),
-      (ownDots) => client.put('a', 1, { ownDots }),
       (compare) => client.transactOnce({ compare, then: [] }),
       (then) => client.transactOnce({ then }),
       (given) => client.transactOnce({ then: [], else: given }),

@@ -79,7 +79,6 @@ const OF_KEY: readonly (readonly [Needs, (key: string) => Body])[] = [
   [['write'], (key) => ({ put: at(key) })],
   [['read', 'write'], (key) => ({ put: { ...at(key), ifAbsent: true } })],
   [['read', 'write'], (key) => ({ put: { ...at(key), context: bytes('c') } })],
-  [['read', 'write'], (key) => ({ put: { ...at(key), ownDots: [1] } })],
   [['read', 'write'], (key) => ({ put: { ...at(key), offline: {} } })],
   [['write'], (key) => ({ delete: at(key) })],
   [['read', 'write'], (key) => ({ transact: { then: [{ delete: { ...at(key), offline: {} } }] } })],

@@ -101,7 +101,6 @@ describe('writes on the wire', () => {
       value: { string: 'Ada' },
       expiry: 77,
       context: bytes('opaque'),
-      ownDots: [3, 5],
       onConflict: wire.ConflictPolicy.CONFLICT_POLICY_TEXT,
       ifAbsent: true,
     })
@@ -112,7 +111,7 @@ describe('writes on the wire', () => {
       value: { type: 'string', value: 'Ada' },
       expiry: 77,
       context: bytes('opaque'),
-      ownDots: [3, 5],
+      ownDots: [],
       policy: 'text',
       ifAbsent: true,
     })
@@ -165,7 +164,8 @@ describe('writes on the wire', () => {
     assertRejected('INVALID_ARGUMENT', /value is missing/, put({ value: null }))
     assertRejected('INVALID_ARGUMENT', /policy 9/, put({ onConflict: unknownEnum(9) }))
     assertRejected('INVALID_ARGUMENT', /policy -1/, put({ onConflict: unknownEnum(-1) }))
-    assertRejected('INVALID_ARGUMENT', /dots must be increasing/, put({ ownDots: [4, 4] }))
+    assertRejected('INVALID_ARGUMENT', /only an offline write/, put({ keepExpiry: true }))
+    assertRejected('INVALID_ARGUMENT', /only an offline write/, put({ examinedAt: 1 }))
     const large = Buffer.alloc(TEST_LIMITS.valueBytes)
     assertRejected('VALUE_TOO_LARGE', /limit of 1048576/, put({ value: { bytes: large } }))
   })
