@@ -175,7 +175,7 @@ const MIGRATIONS = {
     'server/(gateway/txn/transaction-plan|gateway/txn/transactions|store/replica/gc-points)',
     'client/api/(offline/offline-rules|transactions/overlay)',
   ],
-  'older-writes': ['versions/(evaluate|new-version)'],
+  'older-writes': ['shard/evaluation/evaluate-operation'],
   'older-documents': ['versions/json/merge'],
   'placement-commands': [
     'placement/commands/apply-(access|backups|cluster|tasks)',

@@ -4,19 +4,21 @@
  * before that rule. The rows are in the order of their releases, and their results must never
  * change.
  */
+import { maxSkewMicros } from '../base/clock-skew.ts'
+import type { Batch, OperationOf } from '../shard/messages/command.ts'
 import { mayHaveExpired } from '../versions/deletions.ts'
-import { byEvaluation } from './shard-entries.ts'
+import { evaluateWrite, type Evaluation } from '../versions/evaluate.ts'
+import type { WriteInput } from '../versions/write-input.ts'
 import { WRITE_RULES } from '../versions/write-rules.ts'
+import { evaluateOwnDots } from './own-dots.ts'
+import { byEvaluation } from './shard-entries.ts'
 
 const never = (): boolean => false
 const none = (): undefined => undefined
 
 /** For an entry of the newest evaluation version, these are `WRITE_RULES` unchanged. */
 export const writeRulesOf = byEvaluation(WRITE_RULES, {
-  keepsUnchangedExpiry: { repeatsExpiry: never },
-  datesFields: { fieldOrderOf: none },
   respectsDeletions: { missesExpiry: never, recreationMissed: none, undoesDeletion: never },
-  keepsPrunedDots: { prunedDotOf: none },
   deletesExpiredPuts: { withExpiredPutAsDelete: (input) => input },
   keepsRenewedBases: {
     mayHaveExpired: (input, base) =>
@@ -24,7 +26,21 @@ export const writeRulesOf = byEvaluation(WRITE_RULES, {
   },
   ignoresEmptyDeletes: { hasStayedEmpty: never },
   sparesUnseenWrites: { expiresUnseenWrite: never },
-  checksAssumedExpiries: { assumesExpiry: never },
   keepsUnseenExpiry: { missesNewExpiry: never },
   keepsHiddenExpiry: { missesHiddenExpiry: never, mayWinOverExpiry: never },
 })
+
+/** Evaluates a put or delete of any release that is not an offline write. */
+export function evaluateLoggedWrite(
+  input: WriteInput,
+  write: OperationOf<'put' | 'delete'>,
+  limits: Batch['limits'],
+): Evaluation {
+  const { evaluation } = input
+  const rules = writeRulesOf(evaluation)
+  if (write.ownDots.length === 0) return evaluateWrite(input, rules)
+  const aheadMicrosMax = evaluation.allowsSkewedDots
+    ? maxSkewMicros(limits)
+    : limits.clockMaxAheadMicros
+  return evaluateOwnDots(input, { ...write, aheadMicrosMax }, rules)
+}

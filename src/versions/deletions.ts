@@ -3,7 +3,6 @@
  * not seen. Those do not apply under `lww`, where the later write wins over a deletion too. Under
  * no policy does an expiry that has passed remove an unseen write.
  */
-import { newestOwnCounter } from './compare.ts'
 import { hasPassed } from './expiry.ts'
 import type { Missed } from './explain.ts'
 import type { Context, Version } from './version.ts'
@@ -17,49 +16,24 @@ export function withExpiredPutAsDelete(input: WriteInput): WriteInput {
   if (isExpired && incoming.keepExpiry !== true) {
     // A writer that repeats the expiry that it read asks for no change of it.
     const isRepeated = typeof base !== 'string' && base.expiry === expiry
-    const change = isRepeated
-      ? { keepExpiry: true, relative: false }
-      : { value: undefined, editTimes: undefined }
-    return { ...input, incoming: { ...incoming, ...change, deletedAt: undefined } }
+    const change = isRepeated ? { keepExpiry: true } : { value: undefined }
+    return { ...input, incoming: { ...incoming, ...change } }
   }
   return input
 }
 
-/** Drops an offline delete that an earlier commit has stored. */
-export function withoutStoredDelete(input: WriteInput): WriteInput {
-  const { incoming, current, prunedDots } = input
-  const { deletedAt, actor, ownDots } = incoming
-  if (deletedAt === undefined) return input
-  const isPending = current && newestOwnCounter(current, { actor, ownDots, prunedDots }) < deletedAt
-  return isPending ? input : { ...input, incoming: { ...incoming, deletedAt: undefined } }
-}
-
-/**
- * Whether an offline edit only repeats the expiry that it read. An edit that was saved without
- * `keepExpiry` does that.
- */
-export function repeatsExpiry({ expiry, ownDots }: IncomingWrite, base: Version): boolean {
-  return ownDots.length > 0 && expiry !== 0 && expiry === base.expiry
-}
-
 /**
  * Whether a merged put sets no expiry, and cannot mean to remove that of the head, because it has
- * not seen it. The value of a put after an offline delete is new, and inherits nothing.
+ * not seen it.
  * @param base the version of the context, if history still has it
  */
 export function missesNewExpiry(input: WriteInput, base: Version | undefined): boolean {
-  const { expiry, deletedAt } = input.incoming
-  return expiry === 0 && deletedAt === undefined && base?.expiry !== input.current!.expiry
+  return input.incoming.expiry === 0 && base?.expiry !== input.current!.expiry
 }
 
 /** Whether a put sets no expiry, and its context says that its writer was shown none. */
-export function missesHiddenExpiry({ context, expiry, deletedAt }: IncomingWrite): boolean {
-  return (
-    typeof context !== 'string' &&
-    context.hidesExpiry === true &&
-    expiry === 0 &&
-    deletedAt === undefined
-  )
+export function missesHiddenExpiry({ context, expiry }: IncomingWrite): boolean {
+  return typeof context !== 'string' && context.hidesExpiry === true && expiry === 0
 }
 
 /** Whether a put that wins under `lww` would remove an expiry, which it may not have been shown. */
@@ -75,18 +49,6 @@ export function expiresUnseenWrite({ incoming }: WriteInput, head: Version): boo
 }
 
 /**
- * Whether an offline writer has marked its context as absent because it assumed an expiry, and not
- * because a read found no value. It says so with `deletedAt`. A saved edit may lack that field,
- * but a base that never expired shows it too.
- */
-export function assumesExpiry(input: WriteInput, base: Version | undefined): boolean {
-  const { context, ownDots, deletedAt } = input.incoming
-  if (ownDots.length === 0) return false
-  if (typeof context === 'string' || context.isAbsent !== true) return false
-  return deletedAt !== undefined || (base?.value !== undefined && !mayHaveExpired(input, base))
-}
-
-/**
  * For a writer that found no value: whether the key has had none since. If one was created, deleted
  * and collected, the key is also as the writer saw it.
  */
@@ -95,8 +57,8 @@ export function hasStayedEmpty(input: WriteInput, context: Context): boolean {
   const since = current === undefined ? 0 : current.emptySince
   if (since === undefined) return false
   if (since > gcPoint) return context.timestamp >= since
-  // An edit from before the GC point may itself be the value that was collected.
-  return (input.incoming.ownDots[0] ?? Infinity) > gcPoint
+  // An offline edit from before the GC point may itself be the value that was collected.
+  return (input.incoming.dot?.counter ?? Infinity) > gcPoint
 }
 
 /** Whether the base had expired by the time that a reader last could have found it. */
@@ -136,16 +98,9 @@ export function recreationMissed(
 /**
  * Whether a merge must be refused. That includes a put of the unchanged base: its success would
  * tell the writer that the key still has a value, and give it the context of the deletion.
- * @param isExpiryAssumed see `assumesExpiry`
  */
-export function undoesDeletion(
-  input: WriteInput,
-  { head, recreatedAt }: Missed,
-  isExpiryAssumed: boolean,
-): boolean {
+export function undoesDeletion(input: WriteInput, { head, recreatedAt }: Missed): boolean {
   if (input.policy === 'lww' || input.policy === 'abort') return false
   if (recreatedAt !== undefined) return true
-  const { value, deletedAt } = input.incoming
-  if (isExpiryAssumed) return (value ?? head.value) !== undefined
-  return head.value === undefined && value !== undefined && deletedAt === undefined
+  return head.value === undefined && input.incoming.value !== undefined
 }

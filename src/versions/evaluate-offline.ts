@@ -19,7 +19,8 @@ import { CONTEXT_OF_NOTHING } from './context.ts'
 import { hasStayedEmpty } from './deletions.ts'
 import type { Evaluation } from './evaluate.ts'
 import { hasPassed } from './expiry.ts'
-import { ownDotOf, sideOf } from './explain.ts'
+import { sideOf } from './explain.ts'
+import { givenOrder, laterOf, type FieldOrder, type TimeSpan } from './json/field-order.ts'
 import { applyPatch } from './json/patch.ts'
 import { keptVersion, mergedVersion, newVersion } from './new-version.ts'
 import { applySplice, digestOf } from './offline-base.ts'
@@ -29,7 +30,13 @@ import { resolveConflict } from './resolve.ts'
 import { listLength, sliceList } from './types/list.ts'
 import { valuesEqual } from './value-codec.ts'
 import type { Value } from './value.ts'
-import { advanceClock, compareDots, counterOf, EMPTY_CLOCK } from './vector-clock.ts'
+import {
+  advanceClock,
+  compareDots,
+  counterOf,
+  EMPTY_CLOCK,
+  greatestCounter,
+} from './vector-clock.ts'
 import type {
   ConflictExplanation,
   ConflictReason,
@@ -42,7 +49,6 @@ import type {
   Version,
 } from './version.ts'
 import type { WriteInput } from './write-input.ts'
-import { fieldOrderOf } from './write-order.ts'
 
 /** A write, with what the rules ask about it. */
 interface Edit {
@@ -105,15 +111,14 @@ function lastWriteWins(edit: Edit): Evaluation {
   if (input.current === undefined && dated.counter <= input.gcPoint)
     return unknownContext(edit, 'COLLECTED')
   if (!passesTests(edit)) return conflict(edit, 'TEST_FAILED')
-  return resolved(edit, 'WON', newVersion(input, ownDotOf(input.incoming)))
+  return resolved(edit, 'WON', newVersion(input))
 }
 
 function merge(edit: Edit, head: Version): Evaluation {
   const { input, offline, base, isHeadTheBase, context } = edit
   const { value, mergeRules } = input.incoming
-  const missed = { head, relation: 'CONCURRENT', base: undefined } as const
   const merged = (result: Value | undefined): Evaluation =>
-    resolved(edit, 'MERGED', mergedVersion(input, missed, result))
+    resolved(edit, 'MERGED', mergedVersion(input, result))
   const isContinued = value !== undefined && offline.start === 'same'
   // A field under `lww` that was changed and changed back may still win, so documents always merge.
   const areDocuments = isContinued && value.type === 'json' && base?.type === 'json'
@@ -129,7 +134,7 @@ function merge(edit: Edit, head: Version): Evaluation {
     mergesCreations: knewOfNoValue || offline.relative || value.type === 'json',
     relative: offline.relative,
     paths: mergeRules,
-    fieldOrder: fieldOrderOf(input, missed),
+    fieldOrder: fieldOrderOf(input),
   })
   if (result.kind === 'merged') return merged(result.value)
   const extended = withAddedElements(edit, head.value)
@@ -190,9 +195,9 @@ function editOf(given: WriteInput, offline: OfflineWrite): Edit {
     value: live,
     expiry,
     keepExpiry: keepExpiry && !isWhole,
-    ownDots: [counter],
+    dot: { actor, counter },
     editTimes: live && incoming.editTimes,
-    deletedAt: live !== undefined && offline.start !== 'same' ? counter : undefined,
+    recreates: live !== undefined && offline.start !== 'same',
   }
   const input = { ...given, incoming: write }
   return { input, offline, context, dated, base, isHeadTheBase, hasExpired }
@@ -233,6 +238,21 @@ function mayBeRecreated({ input, offline, context, base }: Edit, head: Version):
   return (head.recreatedAt ?? Math.min(head.timestamp, input.gcPoint)) > createdBy
 }
 
+/**
+ * How the edits of a field with the rule `lww` are ordered. Unless the write has the times of its
+ * edits, it counts as one edit.
+ * @param theirs when the other edit may have been made
+ */
+export function fieldOrderOf(
+  { current, incoming: { dot, editTimes, mergeRules } }: WriteInput,
+  theirs: TimeSpan = { from: 0, to: greatestCounter(current!.clock) },
+): FieldOrder | undefined {
+  if (mergeRules === undefined) return undefined
+  if (editTimes !== undefined) return givenOrder(editTimes.fields)
+  const later = laterOf(theirs, { from: dot!.counter, to: dot!.counter })
+  return { covers: () => false, laterSide: () => later }
+}
+
 function passesTests({ input, offline: { tests } }: Edit): boolean {
   if (tests.length === 0) return true
   const stored = input.current?.value
@@ -242,7 +262,7 @@ function passesTests({ input, offline: { tests } }: Edit): boolean {
 // ---- results ------------------------------------------------------------------------------------
 
 function applied(input: WriteInput): Evaluation {
-  const version = newVersion(input, ownDotOf(input.incoming))
+  const version = newVersion(input)
   return { kind: 'write', outcome: 'APPLIED', version, storeDot: false, conflict: undefined }
 }
 

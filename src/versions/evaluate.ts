@@ -1,5 +1,5 @@
 /**
- * Evaluates a put or delete. A client reads the list [tea], another client appends jam, and the
+ * Evaluates an online put or delete. A client reads the list [tea], another appends jam, and the
  * first then writes [milk, tea] with the context of its read:
  *
  * 1. Compare (compare.ts). The context is older than the key's newest version, the head, so the
@@ -10,45 +10,31 @@
  *    policies pick a winner or reject the write.
  * 4. Create the new head (new-version.ts), whose clock covers both writes.
  *
- * Every replica evaluates the write at apply, so the result must depend only on the input. The
- * rejection messages in this file are stored in abort records and must not change (see
- * txn/stored-messages.ts).
- *
- * Deletions and expiries add exceptions to each step (deletions.ts). This file applies today's
- * rules. For an older log entry, `writeRulesOf` replaces those that it predates
- * (migrations/older-writes.ts).
+ * Every replica evaluates the write at apply, so the result must depend only on the input.
+ * Deletions and expiries add exceptions to each step (deletions.ts). The exported steps are shared
+ * with the evaluation of older log entries.
  */
-import { assert, unreachable } from '../base/assert.ts'
+import { assert } from '../base/assert.ts'
 import type { Timestamp } from '../base/ids.ts'
-import { actorProblem } from './actor.ts'
-import {
-  compareWithHead,
-  compareWithNothing,
-  FOLLOWS,
-  isDuplicate,
-  newestOwnCounter,
-  type Comparison,
-  type MissedComparison,
-  type Seen,
-} from './compare.ts'
+import { compareWithHead, compareWithNothing, type Comparison } from './compare.ts'
 import { CONTEXT_OF_NOTHING } from './context.ts'
-import { withoutStoredDelete } from './deletions.ts'
-import { explainConflict, explainUnknown, ownDotOf, type Missed } from './explain.ts'
+import { explainConflict, explainUnknown, type Missed } from './explain.ts'
 import type { MergeBase } from './merge.ts'
 import { keptVersion, mergedVersion, newVersion } from './new-version.ts'
-import { writeRulesOf } from '../migrations/older-writes.ts'
-import { resolveConflict } from './resolve.ts'
+import { resolveConflict, type Resolution } from './resolve.ts'
 import { nextStoreDot } from './store-version.ts'
-import { clocksEqual, counterOf, EMPTY_CLOCK, greatestCounter } from './vector-clock.ts'
+import { clocksEqual, counterOf, EMPTY_CLOCK } from './vector-clock.ts'
 import type {
   ConflictExplanation,
   ConflictReason,
+  Context,
   ExplanationDetail,
   UnknownCause,
   VectorClock,
   Version,
 } from './version.ts'
-import type { IncomingWrite, WriteInput } from './write-input.ts'
+import type { WriteInput } from './write-input.ts'
+import { WRITE_RULES, type WriteRules } from './write-rules.ts'
 
 export { blindVersion } from './new-version.ts'
 
@@ -67,9 +53,9 @@ export type Evaluation =
       /** The explanation for the conflict log, if a conflict was resolved. */
       readonly conflict: ConflictExplanation | undefined
     }
-  /** The write was already applied. It has no effect and is reported as applied. */
-  | { readonly kind: 'duplicate'; readonly version: Version }
   | { readonly kind: 'conflict'; readonly explanation: ConflictExplanation }
+  /** The write is stored already, and has no effect. Only older entries give this or the next. */
+  | { readonly kind: 'duplicate'; readonly version: Version }
   | {
       readonly kind: 'reject'
       readonly code: 'CLOCK_AHEAD' | 'INVALID_ARGUMENT'
@@ -77,41 +63,74 @@ export type Evaluation =
     }
 
 /**
- * Evaluates one put or delete. The order of the checks matters: the first one that applies decides.
+ * The order of the checks matters: the first one that applies decides.
+ * @param rules those of the log entry's evaluation version
  */
-export function evaluateWrite(given: WriteInput): Evaluation {
-  const input = withoutStoredDelete(writeRulesOf(given.evaluation).withExpiredPutAsDelete(given))
-  const { current, incoming } = input
+export function evaluateWrite(given: WriteInput, rules = WRITE_RULES): Evaluation {
+  const input = rules.withExpiredPutAsDelete(given)
+  const { current: head, incoming } = input
   assert(
-    current === undefined || input.writeTimestamp > current.timestamp,
-    () =>
-      `write timestamp ${input.writeTimestamp} is not above the head's ${current?.timestamp ?? 0}`,
+    head === undefined || input.writeTimestamp > head.timestamp,
+    () => `write timestamp ${input.writeTimestamp} is not above the head's ${head?.timestamp ?? 0}`,
   )
-  const { context, ownDots } = incoming
-  const early = ownDots.length > 0 ? checkOfflineEdit(input) : undefined
-  if (early !== undefined) return early
-  if (incoming.ifAbsent && current?.value !== undefined) {
-    const missed: Missed = { head: current, relation: 'EXISTS', base: undefined }
-    return conflict(input, missed, 'EXISTS', undefined)
-  }
-  if (context === 'none' && ownDots.length === 0) return follow(input)
+  const exists = checkAbsence(input)
+  if (exists !== undefined) return exists
+  if (incoming.context === 'none') return follow(input, rules)
   // If the key was created, deleted and collected in between, it is still as the writer saw it.
-  if (current === undefined && ownDots.length === 0 && sawNoValue(incoming)) return follow(input)
-  const seen = seenBy(input)
-  if (typeof seen === 'string') return unknownContext(input, seen)
-  if (ownDots.length > 0 && ownDots[0]! <= greatestCounter(seen.context.clock)) {
-    return reject('INVALID_ARGUMENT', 'an own dot must be above every counter of its context')
-  }
-  return actOn(input, seen, compare(input, seen))
+  if (head === undefined && incoming.context !== 'invalid' && incoming.context.isAbsent)
+    return follow(input, rules)
+  const context = usableContext(input)
+  if (typeof context === 'string') return unknownContext(input, context)
+  const comparison =
+    head === undefined ? compareWithNothing(context, input.gcPoint) : compareWithHead(context, head)
+  const found = findMissed(input, context, comparison, rules)
+  return 'kind' in found ? found : applyPolicy(input, context, found, rules)
 }
 
-/** Step 1: what the writer has missed. */
-function compare(input: WriteInput, seen: Seen): Comparison {
-  const { context } = seen
-  const comparison =
-    input.current === undefined
-      ? compareWithNothing(seen, input.gcPoint)
-      : compareWithHead(seen, input.current)
+/** Steps 1 and 2: what the writer has missed. The result if there is no conflict to resolve. */
+export function findMissed(
+  input: WriteInput,
+  context: Context,
+  comparison: Comparison,
+  rules: WriteRules,
+): Missed | Evaluation {
+  const { incoming, policy } = input
+  const follows = comparison.kind === 'follows' || isStillEmpty(input, context, comparison, rules)
+  if (follows) {
+    const refused = editOfExpired(input)
+    if (refused !== undefined) return refused
+    // An expiry changes no clock, so the comparison cannot tell that the writer has missed one.
+    if (!rules.missesExpiry(input, context)) return follow(input, rules)
+  } else if (comparison.kind === 'unknown') return unknownContext(input, comparison.cause)
+  const needsAncestor = !follows && comparison.kind === 'missed' && comparison.needsAncestor
+  const head = input.current!
+  // With `lww` the higher dot wins regardless of the base. All other policies need the base, at
+  // least for the explanation. The base also shows whether the writer has read the head's expiry.
+  const usesBase = policy !== 'lww' || rules.mayWinOverExpiry(input)
+  const needsBase = needsAncestor || (usesBase && !incoming.ifAbsent)
+  const base = needsBase ? baseOf(input, context, head) : 'gone'
+  if (base === 'unfetched') return { kind: 'need-base', timestamp: context.timestamp }
+  if (base === 'gone') {
+    if (needsAncestor) return unknownContext(input, 'PRUNED')
+  } else if (!clocksEqual(base.clock, context.clock)) {
+    return unknownContext(input, 'AHEAD')
+  }
+  // The key is deleted, so the precondition is satisfied.
+  if (incoming.ifAbsent) return follow(input, rules)
+  const known = base === 'gone' ? undefined : base
+  // The context that a delete returns is not marked as absent.
+  if (known && known.value === undefined && rules.hasStayedEmpty(input, context))
+    return follow(input, rules)
+  return { head, relation: 'STALE', base: known }
+}
+
+/** Whether the writer found no value, and has missed only deletes that removed nothing. */
+function isStillEmpty(
+  input: WriteInput,
+  context: Context,
+  comparison: Comparison,
+  rules: WriteRules,
+): boolean {
   // The events in the context of a missing value may have been collected without harm.
   const isMisplaced =
     comparison.kind === 'unknown' &&
@@ -120,63 +139,11 @@ function compare(input: WriteInput, seen: Seen): Comparison {
   // Under `lww`, it does not matter whether the writer has seen that its value expired.
   const ignoresExpiry = input.policy === 'lww' && input.current?.emptySince !== undefined
   const isEmpty = context.isAbsent === true || context.timestamp === 0 || ignoresExpiry
-  if (!isEmpty || isMisplaced) return comparison
-  return writeRulesOf(input.evaluation).hasStayedEmpty(input, context) ? FOLLOWS : comparison
-}
-
-function actOn(input: WriteInput, seen: Seen, comparison: Comparison): Evaluation {
-  switch (comparison.kind) {
-    case 'follows':
-      return editOfExpired(input) ?? actOnExpiry(input, seen) ?? follow(input)
-    case 'unknown':
-      return unknownContext(input, comparison.cause)
-    case 'missed':
-      return actOnMissed(input, seen, comparison)
-    default:
-      return unreachable(comparison)
-  }
-}
-
-/** An expiry changes no clock, so the comparison cannot tell that the writer has missed one. */
-function actOnExpiry(input: WriteInput, seen: Seen): Evaluation | undefined {
-  const rules = writeRulesOf(input.evaluation)
-  if (!rules.missesExpiry(input, seen.context)) return undefined
-  const relation = seen.ownDots.length === 0 ? 'STALE' : 'CONCURRENT'
-  return actOnMissed(input, seen, { kind: 'missed', relation, needsAncestor: false })
-}
-
-/** Step 2: fetches the merge base, and checks that it is the version of the context. */
-function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison): Evaluation {
-  const { incoming, policy } = input
-  const { relation, needsAncestor } = comparison
-  const rules = writeRulesOf(input.evaluation)
-  const head = input.current!
-  // With `lww` the higher dot wins regardless of the base. All other policies need the base, at
-  // least for the explanation. The base also shows whether the writer has read the head's expiry.
-  const usesBase = policy !== 'lww' || rules.mayWinOverExpiry(input)
-  const needsBase = needsAncestor || (usesBase && !incoming.ifAbsent)
-  const base = needsBase ? baseOf(input, seen, head) : 'gone'
-  if (base === 'unfetched') return { kind: 'need-base', timestamp: seen.context.timestamp }
-  if (base === 'gone') {
-    if (needsAncestor) return unknownContext(input, 'PRUNED')
-  } else if (!clocksEqual(base.clock, seen.context.clock)) {
-    return unknownContext(input, 'AHEAD')
-  }
-  // The key is deleted, so the precondition is satisfied.
-  if (incoming.ifAbsent) return follow(input)
-  const known = base === 'gone' ? undefined : base
-  // The context that a delete returns is not marked as absent.
-  if (known && known.value === undefined && rules.hasStayedEmpty(input, seen.context))
-    return follow(input)
-  const wasEmpty = sawNoValue(incoming) && !rules.assumesExpiry(input, known)
-  const asSeen = known && wasEmpty ? { ...known, value: undefined } : known
-  const recreatedAt = rules.recreationMissed(input, seen.context, asSeen)
-  return applyPolicy(input, seen, { head, relation, base: asSeen, recreatedAt })
+  return isEmpty && !isMisplaced && rules.hasStayedEmpty(input, context)
 }
 
 /** The base that the caller passed (possibly `unfetched`), or `gone` if there cannot be one. */
-function baseOf(input: WriteInput, seen: Seen, head: Version): WriteInput['base'] {
-  const at = seen.context.timestamp
+function baseOf(input: WriteInput, { timestamp: at }: Context, head: Version): WriteInput['base'] {
   // Either the context was read from a key without a version, or its version was superseded at or
   // below the GC point (by the head at the latest).
   if (at === 0 || (at < head.timestamp && head.timestamp <= input.gcPoint)) return 'gone'
@@ -188,155 +155,129 @@ function baseOf(input: WriteInput, seen: Seen, head: Version): WriteInput['base'
   return base
 }
 
-/** Steps 3 and 4: resolves the conflict, and creates the version for the outcome. */
-function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation {
-  const { incoming, policy, writeTimestamp } = input
-  const { head } = missed
-  const rules = writeRulesOf(input.evaluation)
-  const ownDot = ownDotOf(incoming)
-  // The value of a put after an offline delete is new, so only the delete is merged.
-  const recreates = incoming.deletedAt !== undefined
-  const mine = {
-    value: recreates ? undefined : incoming.value,
-    dot: ownDot ?? nextStoreDot(head.clock, writeTimestamp, input.incarnation),
-  }
-  const base = mergeBaseOf(input, seen, missed)
-  if (rules.undoesDeletion(input, missed, rules.assumesExpiry(input, missed.base))) {
-    const isBaseGone = base === 'gone' && missed.base === undefined
-    return conflict(input, missed, isBaseGone ? 'BASE_GONE' : 'INCOMPATIBLE', undefined)
-  }
-  // Two lists merge only if the writer read the key as missing. A blind put would double the list.
-  const mergesCreations = seen.context.isAbsent === true || incoming.value?.type === 'json'
-  const resolution = resolveConflict(policy, base, head, mine, {
+/** Step 3: resolves the conflict. */
+function applyPolicy(
+  input: WriteInput,
+  context: Context,
+  found: Missed,
+  rules: WriteRules,
+): Evaluation {
+  const { value, mergeRules } = input.incoming
+  const asSeen = found.base && context.isAbsent ? { ...found.base, value: undefined } : found.base
+  const recreatedAt = rules.recreationMissed(input, context, asSeen)
+  const missed = { ...found, base: asSeen, recreatedAt }
+  const base = mergeBaseOf(input, context, missed, rules)
+  if (rules.undoesDeletion(input, missed)) return undoneDeletion(input, missed, base)
+  const dot = nextStoreDot(missed.head.clock, input.writeTimestamp, input.incarnation)
+  const mine = { value, dot }
+  const resolution = resolveConflict(input.policy, base, missed.head, mine, {
     valueByteLimit: input.valueByteLimit,
     evaluation: input.evaluation,
-    mergesCreations,
-    relative: incoming.relative ?? incoming.keepExpiry,
-    paths: incoming.mergeRules,
-    fieldOrder: rules.fieldOrderOf(input, missed),
+    // Two lists merge only if the writer read the key as missing. A blind put would double one.
+    mergesCreations: context.isAbsent === true || value?.type === 'json',
+    relative: false,
+    paths: mergeRules,
   })
-  const takesEffect = resolution.kind === 'won' || resolution.kind === 'merged'
-  if (takesEffect && rules.expiresUnseenWrite(input, head)) {
-    return conflict(input, missed, 'INCOMPATIBLE', undefined)
-  }
+  return resultOf(input, missed, resolution, rules)
+}
+
+/** Step 4: creates the version for the outcome. */
+export function resultOf(
+  input: WriteInput,
+  missed: Missed,
+  resolution: Resolution,
+  rules: WriteRules,
+): Evaluation {
+  if (resolution.kind === 'rejected')
+    return conflict(input, missed, resolution.reason, resolution.detail)
+  if (resolution.kind === 'lost')
+    return resolved(input, missed, 'LOST', keptVersion(input, missed.head))
+  if (rules.expiresUnseenWrite(input, missed.head)) return conflict(input, missed, 'INCOMPATIBLE')
   const keeps =
     (resolution.kind === 'merged' || rules.mayWinOverExpiry(input)) &&
-    (rules.missesNewExpiry(input, missed.base) || rules.missesHiddenExpiry(incoming))
+    (rules.missesNewExpiry(input, missed.base) || rules.missesHiddenExpiry(input.incoming))
   const write = keeps ? keepingExpiry(input) : input
-  switch (resolution.kind) {
-    case 'rejected':
-      return conflict(input, missed, resolution.reason, resolution.detail)
-    case 'won':
-      return (
-        editOfExpired(input) ??
-        resolved(input, missed, 'WON', newVersion(write, ownDot), ownDot === undefined)
-      )
-    case 'lost':
-      return resolved(input, missed, 'LOST', keptVersion(input, head), false)
-    case 'merged': {
-      const version = mergedVersion(write, missed, recreates ? incoming.value : resolution.value)
-      return resolved(input, missed, 'MERGED', version, true)
-    }
-  }
+  return resolution.kind === 'merged'
+    ? resolved(input, missed, 'MERGED', mergedVersion(write, resolution.value))
+    : (editOfExpired(input) ?? resolved(input, missed, 'WON', newVersion(write)))
 }
 
 /**
- * The base's value, or `gone` if the edit may have started from a different value. That is so if an
- * earlier edit of the same offline chain was applied, which a merge would count twice. It may be so
- * if the base expired as the head, because the writer may have seen the key as deleted, unless its
- * context says that it did.
+ * The base's value, or `gone` if the edit may have started from a different value. That is so if
+ * the writer has since stored an offline edit, which a merge could count twice. It may be so if the
+ * base expired as the head, because the writer may have seen the key as deleted, unless its context
+ * says that it did.
  */
-function mergeBaseOf(input: WriteInput, seen: Seen, missed: Missed): MergeBase {
-  const { base, head } = missed
-  if (seen.actor !== '' && mayHaveLaterDot(head, base?.clock ?? EMPTY_CLOCK, seen)) return 'gone'
-  if (seen.context.isAbsent) return undefined
-  if (base === undefined) return seen.context.timestamp === 0 ? undefined : 'gone'
-  return writeRulesOf(input.evaluation).mayHaveExpired(input, base) ? 'gone' : base.value
+export function mergeBaseOf(
+  input: WriteInput,
+  context: Context,
+  { base }: Missed,
+  rules: WriteRules,
+): MergeBase {
+  if (mayHaveLaterDot(input, base?.clock ?? EMPTY_CLOCK)) return 'gone'
+  if (context.isAbsent) return undefined
+  if (base === undefined) return context.timestamp === 0 ? undefined : 'gone'
+  return rules.mayHaveExpired(input, base) ? 'gone' : base.value
 }
 
 /** Whether the key has a later event of the writer than `earlier` does, or pruning may hide one. */
-function mayHaveLaterDot(head: Version, earlier: VectorClock, seen: Seen): boolean {
-  const newest = newestOwnCounter(head, seen)
-  if (newest > 0) return newest > counterOf(earlier, seen.actor)
-  return seen.prunedDots === undefined && head.clock.dropped > earlier.dropped
+function mayHaveLaterDot(input: WriteInput, earlier: VectorClock): boolean {
+  const { actor } = input.incoming
+  if (actor === '') return false
+  const newest = newestCounterOfWriter(input)
+  if (newest > 0) return newest > counterOf(earlier, actor)
+  return input.prunedDots === undefined && input.current!.clock.dropped > earlier.dropped
+}
+
+/** The counter of the writer's newest event on the key; 0 if none is known. */
+export function newestCounterOfWriter({ current, incoming, prunedDots }: WriteInput): number {
+  const inClock = counterOf(current?.clock ?? EMPTY_CLOCK, incoming.actor)
+  return inClock || (prunedDots?.find(({ actor }) => actor === incoming.actor)?.counter ?? 0)
+}
+
+// ---- checks -------------------------------------------------------------------------------------
+
+/** The conflict of a write with `ifAbsent` whose key has a value. */
+export function checkAbsence(input: WriteInput): Evaluation | undefined {
+  const { current: head, incoming } = input
+  if (!incoming.ifAbsent || head?.value === undefined) return undefined
+  return conflict(input, { head, relation: 'EXISTS', base: undefined }, 'EXISTS')
+}
+
+/** What the writer has read, or why that is unknown. */
+export function usableContext({ incoming, incarnation }: WriteInput): Context | UnknownCause {
+  const { context } = incoming
+  if (context === 'none') return CONTEXT_OF_NOTHING
+  if (context === 'invalid') return 'MALFORMED'
+  if (context.isUnseen) return 'UNSEEN_VALUE'
+  const isOfNothing = context.isAbsent === true && context.timestamp === 0
+  return context.incarnation === incarnation || isOfNothing ? context : 'OTHER_INCARNATION'
 }
 
 /**
- * Rejects an increment or list edit of a value that has expired since it was read. Its result would
- * either vanish at once, or bring the expired value back.
+ * Rejects a write that keeps the expiry of a value that has expired since it was read. Its result
+ * would either vanish at once, or bring the expired value back.
  */
 function editOfExpired(input: WriteInput): Evaluation | undefined {
   const { current: head, incoming, writeTimestamp } = input
   if (incoming.keepExpiry !== true || head === undefined || head.value !== undefined)
     return undefined
   if (incoming.expiry === 0 || incoming.expiry > writeTimestamp) return undefined
-  return conflict(input, { head, relation: 'CONCURRENT', base: undefined }, 'BASE_GONE', undefined)
-}
-
-// ---- input validation ---------------------------------------------------------------------------
-
-/** The result of an offline edit that is malformed, already applied or dated too far ahead. */
-function checkOfflineEdit(input: WriteInput): Evaluation | undefined {
-  const { current, incoming, prunedDots } = input
-  const { actor, ownDots } = incoming
-  const malformed = ownDotsProblem(incoming)
-  if (malformed !== undefined) return reject('INVALID_ARGUMENT', malformed)
-  if (isDuplicate(current, { actor, ownDots, prunedDots })) {
-    return { kind: 'duplicate', version: current! }
-  }
-  const ahead = ownDots.at(-1)! - input.writeTimestamp
-  return ahead > input.clockMaxAheadMicros
-    ? reject('CLOCK_AHEAD', `the edit is dated ${ahead} µs ahead of the store's clock`)
-    : undefined
-}
-
-function ownDotsProblem({ actor, ownDots }: IncomingWrite): string | undefined {
-  const problem = actorProblem(actor)
-  if (problem !== undefined) return problem
-  let last = 0
-  for (const counter of ownDots) {
-    if (!Number.isSafeInteger(counter) || counter <= last) {
-      return `own dots must be rising positive integers, ${counter} comes after ${last}`
-    }
-    last = counter
-  }
-  return undefined
-}
-
-/**
- * The events that the writer has seen, or why they are unknown. A writer with own dots but no
- * context has seen only those dots.
- */
-function seenBy({ incoming, incarnation, prunedDots }: WriteInput): Seen | UnknownCause {
-  const { context, actor, ownDots } = incoming
-  if (context === 'none') return { context: CONTEXT_OF_NOTHING, actor, ownDots, prunedDots }
-  if (context === 'invalid') return 'MALFORMED'
-  if (context.isUnseen) return 'UNSEEN_VALUE'
-  const isOfNothing = context.isAbsent === true && context.timestamp === 0
-  if (context.incarnation !== incarnation && !isOfNothing) return 'OTHER_INCARNATION'
-  return { context, actor, ownDots, prunedDots }
-}
-
-function sawNoValue({ context }: IncomingWrite): boolean {
-  return typeof context !== 'string' && context.isAbsent === true
+  return conflict(input, { head, relation: 'CONCURRENT', base: undefined }, 'BASE_GONE')
 }
 
 // ---- results ------------------------------------------------------------------------------------
 
 /** Applies the write unchanged, as the successor of the head. */
-function follow(input: WriteInput): Evaluation {
-  const ownDot = ownDotOf(input.incoming)
-  const keeps = writeRulesOf(input.evaluation).missesHiddenExpiry(input.incoming)
-  return {
-    kind: 'write',
-    outcome: 'APPLIED',
-    version: newVersion(keeps ? keepingExpiry(input) : input, ownDot),
-    storeDot: ownDot === undefined,
-    conflict: undefined,
-  }
+function follow(input: WriteInput, rules: WriteRules): Evaluation {
+  const version = newVersion(
+    rules.missesHiddenExpiry(input.incoming) ? keepingExpiry(input) : input,
+  )
+  const storeDot = input.incoming.dot === undefined
+  return { kind: 'write', outcome: 'APPLIED', version, storeDot, conflict: undefined }
 }
 
-function keepingExpiry(input: WriteInput): WriteInput {
+export function keepingExpiry(input: WriteInput): WriteInput {
   return { ...input, incoming: { ...input.incoming, keepExpiry: true } }
 }
 
@@ -345,8 +286,8 @@ function resolved(
   missed: Missed,
   outcome: 'MERGED' | 'WON' | 'LOST',
   version: Version,
-  storeDot: boolean,
 ): Evaluation {
+  const storeDot = outcome === 'MERGED' || input.incoming.dot === undefined
   const explanation = explainConflict(input, missed, 'RESOLVED', undefined)
   return { kind: 'write', outcome, version, storeDot, conflict: explanation }
 }
@@ -355,15 +296,16 @@ function conflict(
   input: WriteInput,
   missed: Missed,
   reason: ConflictReason,
-  detail: ExplanationDetail | undefined,
+  detail?: ExplanationDetail,
 ): Evaluation {
   return { kind: 'conflict', explanation: explainConflict(input, missed, reason, detail) }
 }
 
-function unknownContext(input: WriteInput, cause: UnknownCause): Evaluation {
-  return { kind: 'conflict', explanation: explainUnknown(input, cause) }
+export function undoneDeletion(input: WriteInput, missed: Missed, base: MergeBase): Evaluation {
+  const isBaseGone = base === 'gone' && missed.base === undefined
+  return conflict(input, missed, isBaseGone ? 'BASE_GONE' : 'INCOMPATIBLE')
 }
 
-function reject(code: 'CLOCK_AHEAD' | 'INVALID_ARGUMENT', message: string): Evaluation {
-  return { kind: 'reject', code, message }
+export function unknownContext(input: WriteInput, cause: UnknownCause): Evaluation {
+  return { kind: 'conflict', explanation: explainUnknown(input, cause) }
 }

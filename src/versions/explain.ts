@@ -1,13 +1,12 @@
 /** Builds the structured explanation of a conflict, for the client and the conflict log. */
 import { hasPassed } from './expiry.ts'
-import type { IncomingWrite, WriteInput } from './write-input.ts'
+import type { WriteInput } from './write-input.ts'
 import { advanceClock, EMPTY_CLOCK, greatestCounter } from './vector-clock.ts'
 import type {
   ConflictExplanation,
   ConflictReason,
   ConflictRelation,
   ConflictSide,
-  Dot,
   ExplanationDetail,
   UnknownCause,
   Version,
@@ -71,11 +70,6 @@ export function withExpiries(
   }
 }
 
-/** The last own dot, which identifies this write; undefined if the write has none. */
-export function ownDotOf({ actor, ownDots }: IncomingWrite): Dot | undefined {
-  return ownDots.length === 0 ? undefined : { actor, counter: ownDots.at(-1)! }
-}
-
 /** A stored version as a side of a conflict. */
 export function sideOf({ timestamp, clock, value, author }: Version): ConflictSide {
   return { timestamp, clock, value, author }
@@ -83,9 +77,8 @@ export function sideOf({ timestamp, clock, value, author }: Version): ConflictSi
 
 /** The incoming write as a side of a conflict, with the events that its writer has seen. */
 function mySide({ incoming, writeTimestamp }: WriteInput): ConflictSide {
-  const { context, value, author } = incoming
+  const { context, value, author, dot } = incoming
   const known = typeof context === 'string' ? EMPTY_CLOCK : context.clock
-  const dot = ownDotOf(incoming)
   const isNew = dot !== undefined && dot.counter > greatestCounter(known)
   const clock = isNew ? advanceClock(known, dot.actor, dot.counter) : known
   return { timestamp: writeTimestamp, clock, value, author }

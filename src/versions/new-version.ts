@@ -1,32 +1,35 @@
-/** Creates the version that a put or delete leaves, once evaluate.ts has decided its outcome. */
+/** Creates the version that a put or delete leaves, once its outcome is decided. */
 import { assert } from '../base/assert.ts'
 import { NEVER, type Timestamp } from '../base/ids.ts'
 import { storeActor } from './actor.ts'
-import { ownDotOf, type Missed } from './explain.ts'
-import { writeRulesOf } from '../migrations/older-writes.ts'
+import { prunedDotOf } from './pruned-dots.ts'
 import { storeVersion } from './store-version.ts'
 import type { Value } from './value.ts'
 import { advanceClock, dropThrough, EMPTY_CLOCK, pruneClock } from './vector-clock.ts'
 import { withOptionalFields } from './version-codec.ts'
-import type { Dot, Predecessor, VectorClock, Version } from './version.ts'
-import type { IncomingWrite, WriteInput } from './write-input.ts'
+import type { Predecessor, VectorClock, Version } from './version.ts'
+import type { WriteInput } from './write-input.ts'
 
 /** The write as it is, as the successor of the head. */
-export function newVersion(input: WriteInput, ownDot: Dot | undefined): Version {
+export function newVersion(input: WriteInput): Version {
   const { current, incoming, writeTimestamp, incarnation } = input
-  const { author, value } = incoming
-  const expiry = expiryOf(input, undefined)
-  if (ownDot === undefined) {
+  const { author, value, dot } = incoming
+  const expiry = value === undefined ? NEVER : expiryOf(input)
+  if (dot === undefined)
     return blindVersion(current, value, expiry, writeTimestamp, incarnation, author)
+  const version = {
+    timestamp: writeTimestamp,
+    clock: clockWithEdit(input),
+    dot,
+    author,
+    expiry,
+    value,
   }
-  const clock = clockWithOwnDot(input)
-  const until = value === undefined ? NEVER : expiry
-  const version = { timestamp: writeTimestamp, clock, dot: ownDot, author, expiry: until, value }
-  return withOwnEdit(input, version, true)
+  return withEdit(input, version, true)
 }
 
 /**
- * Creates a version with a dot of the store. A blind write (no context, own dots or precondition)
+ * Creates a version with a dot of the store. A blind write (no context and no precondition)
  * needs no other evaluation, because it overwrites the head unconditionally. This is the fast path
  * for most writes.
  */
@@ -54,57 +57,45 @@ export function blindVersion(
 export function keptVersion(input: WriteInput, head: Version): Version {
   const { dot, author, value } = head
   const expiry = value === undefined ? NEVER : head.expiry
-  const clock = clockWithOwnDot(input)
+  const clock = clockWithEdit(input)
   const version = { timestamp: input.writeTimestamp, clock, dot, author, expiry, value }
-  return withOwnEdit(input, version, false)
+  return withEdit(input, version, false)
 }
 
 /** The result of a merge, which is an event of the store that follows both sides. */
-export function mergedVersion(
-  input: WriteInput,
-  { head, base }: Missed,
-  value: Value | undefined,
-): Version {
+export function mergedVersion(input: WriteInput, value: Value | undefined): Version {
   const { incoming, writeTimestamp, incarnation } = input
-  const clock = incoming.ownDots.length === 0 ? head.clock : clockWithOwnDot(input)
-  const expiry = value === undefined ? NEVER : expiryOf(input, base)
+  const clock = clockWithEdit(input)
+  const expiry = value === undefined ? NEVER : expiryOf(input)
   const version = storeVersion(clock, writeTimestamp, incarnation, incoming.author, expiry, value)
-  return withOwnEdit(input, version, true)
+  return withEdit(input, version, true)
 }
 
-/** The expiry of the new value. An offline edit that set none keeps that of the stored value. */
-function expiryOf(input: WriteInput, mergeBase: Version | undefined): Timestamp {
-  const { current, incoming, evaluation } = input
-  const repeatsBase =
-    mergeBase !== undefined && writeRulesOf(evaluation).repeatsExpiry(incoming, mergeBase)
-  const keeps = incoming.keepExpiry === true || repeatsBase
+function expiryOf({ current, incoming }: WriteInput): Timestamp {
+  const keeps = incoming.keepExpiry === true
   return keeps && current?.value !== undefined ? current.expiry : incoming.expiry
 }
 
 /** Adds what the clock does not tell about an offline edit. */
-function withOwnEdit(input: WriteInput, version: Version, tookEffect: boolean): Version {
-  const { incoming } = input
-  const dot = ownDotOf(incoming)
+function withEdit(input: WriteInput, version: Version, tookEffect: boolean): Version {
+  const { dot, editTimes, recreates } = input.incoming
+  if (dot === undefined) return version
+  const hasSeveralEdits = editTimes !== undefined && editTimes.since < dot.counter
   return withOptionalFields(version, {
-    editedSince: tookEffect ? editedSinceOf(incoming) : undefined,
-    recreatedAt: tookEffect && incoming.deletedAt !== undefined ? version.timestamp : undefined,
-    prunedDot: dot && writeRulesOf(input.evaluation).prunedDotOf(dot, version),
+    editedSince: tookEffect && hasSeveralEdits ? editTimes.since : undefined,
+    recreatedAt: tookEffect && recreates === true ? version.timestamp : undefined,
+    prunedDot: input.evaluation.keepsPrunedDots ? prunedDotOf(dot, version) : undefined,
   })
 }
 
-/** Undefined unless the write has several edits. */
-function editedSinceOf({ editTimes, ownDots }: IncomingWrite): number | undefined {
-  return editTimes !== undefined && editTimes.since < ownDots.at(-1)! ? editTimes.since : undefined
-}
-
 /**
- * The key's clock plus the last own dot. The context need not be merged in, because the write would
- * have been rejected if the context had an event that the key's clock lacks.
+ * The key's clock, plus the dot of an offline edit. The context need not be merged in, because the
+ * key's clock has every event that a reader can have seen.
  */
-function clockWithOwnDot(input: WriteInput): VectorClock {
-  const { current, incoming, clockActors, incarnation } = input
-  const { actor, counter } = ownDotOf(incoming)!
+function clockWithEdit({ current, incoming, clockActors, incarnation }: WriteInput): VectorClock {
   const clock = current?.clock ?? EMPTY_CLOCK
+  if (incoming.dot === undefined) return clock
+  const { actor, counter } = incoming.dot
   // A dot that is too old for the clock counts as pruned, and every pruning raises `dropped`.
   const advanced =
     counter > clock.dropped

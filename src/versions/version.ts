@@ -187,16 +187,14 @@ export type UnknownCause =
   | 'OTHER_INCARNATION'
   /** The context contains events that this key never had. */
   | 'AHEAD'
-  /**
-   * The writer's actor has an event on the key that neither the context nor the own dots contain.
-   */
+  /** An offline edit of an SDK before 0.16.0 lacked an earlier edit of its actor. */
   | 'PREVIOUS_DOT_MISSING'
-  /** An own dot is not above the actor's newest event: an old edit has arrived late. */
+  /** Such an edit arrived after a later one of its actor. */
   | 'OWN_DOT_OLD'
   /** The clock has been pruned, so it is unknown whether the writer missed an event. */
   | 'PRUNED'
   /**
-   * The key has no version, and its history up to the time of the context or own dot was
+   * The key has no version, and its history up to the time of the context or edit was
    * garbage-collected.
    */
   | 'COLLECTED'

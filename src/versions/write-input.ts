@@ -14,25 +14,20 @@ export interface IncomingWrite {
   readonly expiry: Timestamp
   /** The write keeps the expiry of the head's value; `expiry` is the one that the writer read. */
   readonly keepExpiry?: boolean
-  /** See `MergeRules`. Default: `keepExpiry`, which an offline session sets for such edits. */
-  readonly relative?: boolean
   /** `none` = the command has no context; `invalid` = its bytes are not a context of this key. */
   readonly context: Context | 'none' | 'invalid'
-  /**
-   * Counters of `actor`'s offline edits since the context was read, ascending. The last one is this
-   * write.
-   */
-  readonly ownDots: readonly number[]
-  /** The actor of the own dots. Without own dots it may be any string, including the empty one. */
+  /** The name under which the writer's offline edits are in the clock; empty = it has none. */
   readonly actor: string
   readonly ifAbsent: boolean
   readonly author: string
   /** How the fields of a document merge. */
   readonly mergeRules?: readonly PathRule[] | undefined
-  /** For an offline edit of a document: when it was made. Default: at its last own dot. */
+  /** For an offline edit: its event. An online write is an event of the store. */
+  readonly dot?: Dot
+  /** For an offline edit of a document: when it was made. Default: at its dot. */
   readonly editTimes?: EditTimes | undefined
-  /** For an offline put: when the writer deleted the value that it had read. */
-  readonly deletedAt?: number | undefined
+  /** For an offline put: its writer has deleted the value that it had read, so this one is new. */
+  readonly recreates?: boolean
 }
 
 export interface WriteInput {
@@ -55,7 +50,6 @@ export interface WriteInput {
   readonly incarnation: string
   /** Maximum number of entries in a clock; at least 2. */
   readonly clockActors: number
-  readonly clockMaxAheadMicros: number
   /** Maximum encoded size of a merged value, in bytes. */
   readonly valueByteLimit: number
   /** The keyspace's GC point on this shard, 0 = none. */
@@ -66,7 +60,7 @@ export interface WriteInput {
    * replicas must agree.
    */
   readonly base: Version | 'gone' | 'unfetched'
-  /** Whether the head is the next version after the base. Default: false. */
+  /** Whether the head is the next version after the base. Only older entries need it. */
   readonly headFollowsBase?: boolean
   /** The timestamp of the next version after the base. Default: there is none. */
   readonly baseSupersededAt?: number | undefined

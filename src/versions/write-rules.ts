@@ -1,10 +1,9 @@
 /**
  * The rules of a put or delete that some evaluation version has added. Each function states its
  * rule as it holds today, and does not look at the version. migrations/older-writes.ts replaces
- * them for older log entries, so callers get them from `writeRulesOf` there.
+ * them for older log entries.
  */
 import {
-  assumesExpiry,
   expiresUnseenWrite,
   hasStayedEmpty,
   mayHaveExpired,
@@ -13,12 +12,9 @@ import {
   missesHiddenExpiry,
   missesNewExpiry,
   recreationMissed,
-  repeatsExpiry,
   undoesDeletion,
   withExpiredPutAsDelete,
 } from './deletions.ts'
-import { prunedDotOf } from './pruned-dots.ts'
-import { fieldOrderOf } from './write-order.ts'
 
 export const WRITE_RULES = {
   withExpiredPutAsDelete,
@@ -27,12 +23,10 @@ export const WRITE_RULES = {
   missesHiddenExpiry,
   missesNewExpiry,
   mayWinOverExpiry,
-  assumesExpiry,
   recreationMissed,
   mayHaveExpired,
   undoesDeletion,
-  fieldOrderOf,
   expiresUnseenWrite,
-  repeatsExpiry,
-  prunedDotOf,
 }
+
+export type WriteRules = typeof WRITE_RULES

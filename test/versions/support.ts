@@ -6,6 +6,8 @@ import { keyOfText, keyspaceId, timestamp, type Timestamp } from '../../src/base
 import { decodeContext, encodeContext } from '../../src/versions/context.ts'
 import { evaluateWrite, type Evaluation } from '../../src/versions/evaluate.ts'
 import { parseRules } from '../../src/versions/json/rules.ts'
+import { writeRulesOf } from '../../src/migrations/older-writes.ts'
+import { evaluateOwnDots } from '../../src/migrations/own-dots.ts'
 import { NEWEST_RULES, type EvaluationRules } from '../../src/migrations/shard-entries.ts'
 import type { IncomingWrite, WriteInput } from '../../src/versions/write-input.ts'
 import type { Scalar, Value } from '../../src/versions/value.ts'
@@ -95,7 +97,10 @@ export interface KeyOptions {
   readonly evaluation?: EvaluationRules
 }
 
-type WritePart = Partial<IncomingWrite> & { readonly policy?: Policy }
+type WritePart = Partial<IncomingWrite> & {
+  readonly policy?: Policy
+  readonly ownDots?: readonly number[]
+}
 
 /**
  * One key on one shard. It evaluates writes as apply would, with the history in memory, and stores
@@ -122,10 +127,19 @@ export class KeyModel {
   /** Evaluates a write without storing the result. */
   evaluate(part: WritePart, writeTimestamp = this.now + 1): Evaluation {
     const input = this.input(part, writeTimestamp)
-    const first = evaluateWrite(input)
+    // A write with own dots is one of an older log entry. They may be 500 µs ahead.
+    const evaluated = (each: WriteInput) =>
+      part.ownDots?.length
+        ? evaluateOwnDots(
+            each,
+            { ownDots: part.ownDots, aheadMicrosMax: 500 },
+            writeRulesOf(each.evaluation),
+          )
+        : evaluateWrite(each, writeRulesOf(each.evaluation))
+    const first = evaluated(input)
     if (first.kind !== 'need-base') return first
     this.fetched.push(first.timestamp)
-    const second = evaluateWrite({ ...input, base: this.baseAt(first.timestamp) })
+    const second = evaluated({ ...input, base: this.baseAt(first.timestamp) })
     assert.notEqual(second.kind, 'need-base', 'asked twice for a base')
     return second
   }
@@ -164,7 +178,6 @@ export class KeyModel {
       value: undefined,
       expiry: timestamp(0),
       context: 'none',
-      ownDots: [],
       actor: '',
       ifAbsent: false,
       author: part.actor ?? '',
@@ -178,7 +191,6 @@ export class KeyModel {
       writeTimestamp: timestamp(writeTimestamp),
       incarnation: INCARNATION,
       clockActors: this.options.clockActors ?? 64,
-      clockMaxAheadMicros: 500,
       valueByteLimit: this.options.valueByteLimit ?? 1 << 20,
       gcPoint: timestamp(this.gcPoint),
       base: 'unfetched',

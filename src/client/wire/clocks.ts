@@ -73,7 +73,7 @@ function isSeenBy(clock: SortedClock, other: SortedClock): 'yes' | 'no' | 'unkno
   // The server takes further pruning as proof of a later write, but truncation is no such proof.
   const dropped = Math.min(clock.dropped, other.dropped)
   const context = { ...CONTEXT_OF_NOTHING, clock: { ...clock, dropped } }
-  const found = compareWithHead({ context, actor: '', ownDots: [] }, { ...LATER, clock: other })
+  const found = compareWithHead(context, { ...LATER, clock: other })
   if (found.kind !== 'missed') return 'no'
   return found.needsAncestor || clock.dropped > 0 ? 'unknown' : 'yes'
 }

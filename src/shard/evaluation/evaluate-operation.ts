@@ -5,7 +5,6 @@
  * The rejection messages in this file are stored in abort records and must not change (see
  * txn/stored-messages.ts).
  */
-import { maxSkewMicros } from '../../base/clock-skew.ts'
 import { keyText, NEVER, type Timestamp } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
 import type { Rejection, RejectedWrite } from '../../txn/types.ts'
@@ -14,9 +13,10 @@ import { CONTEXT_OF_NOTHING, decodeContext, encodeContext } from '../../versions
 import { dotsPrunedSince } from '../../versions/pruned-dots.ts'
 import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { withRecordEnd } from '../../versions/record-end.ts'
-import { blindVersion, evaluateWrite, type Evaluation } from '../../versions/evaluate.ts'
+import { blindVersion, type Evaluation } from '../../versions/evaluate.ts'
 import { evaluateOffline } from '../../versions/evaluate-offline.ts'
 import type { EncodedEdit } from '../../versions/encoded-edit.ts'
+import { evaluateLoggedWrite } from '../../migrations/older-writes.ts'
 import type { EvaluationRules } from '../../migrations/shard-entries.ts'
 import { endOfTtl, hasPassed } from '../../versions/expiry.ts'
 import { editedVersion, editValue } from '../../versions/operations.ts'
@@ -147,7 +147,7 @@ export function evaluateCompared(
   tentative: Version | undefined,
 ): Evaluated {
   const { state, batch, writeTimestamp, evaluation } = context
-  const { keyspace, ownDots, offline } = write
+  const { keyspace, offline } = write
   const isPut = write.op === 'put'
   const value = isPut ? write.value : undefined
   const expiry = isPut ? requestedExpiry(write, writeTimestamp) : NEVER
@@ -179,13 +179,11 @@ export function evaluateCompared(
     expiry,
     keepExpiry,
     context: contextOf(write, evaluation),
-    ownDots,
     actor: author,
     ifAbsent: isPut && write.ifAbsent,
     author,
     mergeRules: isPut ? write.mergeRules : undefined,
     editTimes: isPut ? write.editTimes : undefined,
-    deletedAt: isPut ? write.deletedAt : undefined,
   }
   const policy = write.policy ?? context.rules(keyspace)!.policy
   const input: WriteInput = {
@@ -195,22 +193,19 @@ export function evaluateCompared(
     evaluation,
     prunedDots:
       evaluation.keepsPrunedDots && !offline
-        ? prunedDotsOf(context, entry, current, incoming)
+        ? prunedDotsOf(context, entry, current, write, incoming)
         : undefined,
     writeTimestamp,
     incarnation: state.incarnation,
     // The setting may be 1, but a clock needs room for the store and the writer.
     clockActors: Math.max(2, batch.limits.clockActors),
-    clockMaxAheadMicros: evaluation.allowsSkewedDots
-      ? maxSkewMicros(batch.limits)
-      : batch.limits.clockMaxAheadMicros,
     valueByteLimit: batch.limits.valueBytes,
     gcPoint: state.gcPoint(keyspace),
     base: 'unfetched',
   }
   let result = withRecordEnd(
     input,
-    offline ? evaluateOffline(input, offline) : evaluateWrite(input),
+    offline ? evaluateOffline(input, offline) : evaluateLoggedWrite(input, write, batch.limits),
   )
   if (offline) context.baseBytes += context.liveBytes(entry)
   let builtOnExpiry = NEVER
@@ -222,7 +217,7 @@ export function evaluateCompared(
       base === 'gone' ? undefined : context.supersededAt(entry, base.timestamp)
     const headFollowsBase = tentative === undefined && baseSupersededAt === current!.timestamp
     const withBase: WriteInput = { ...input, base, headFollowsBase, baseSupersededAt }
-    result = withRecordEnd(withBase, evaluateWrite(withBase))
+    result = withRecordEnd(withBase, evaluateLoggedWrite(withBase, write, batch.limits))
   }
   return recorded(context, write, entry, tentative, input, result, builtOnExpiry)
 }
@@ -384,7 +379,8 @@ function prunedDotsOf(
   context: EntryContext,
   entry: HeadEntry,
   current: Version | undefined,
-  { actor, ownDots, context: seen }: IncomingWrite,
+  { ownDots }: Compared,
+  { actor, context: seen }: IncomingWrite,
 ): readonly Dot[] | undefined {
   if (current === undefined || actor === '' || seen === 'invalid') return undefined
   if (seen === 'none' && ownDots.length === 0) return undefined

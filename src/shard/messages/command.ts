@@ -34,10 +34,7 @@ export type WriteOperation =
       readonly keepExpiry?: true
       /** The opaque causal context that the client sent; empty = none. */
       readonly context: Uint8Array
-      /**
-       * For an offline edit, the counters of the author's own dots in ascending order; empty =
-       * none.
-       */
+      /** Empty, unless an older node has accepted the write (migrations/own-dots.ts). */
       readonly ownDots: readonly number[]
       /** The conflict policy for this write; undefined = the keyspace's policy. */
       readonly policy: Policy | undefined
@@ -48,7 +45,7 @@ export type WriteOperation =
       readonly storedRuleCount?: number
       /** Only for an offline edit of a document. Needs evaluation version 6. */
       readonly editTimes?: EditTimes
-      /** See `PutRequest.deleted_at`. This and the next field need evaluation version 9. */
+      /** Only with own dots. This and the next field need evaluation version 9. */
       readonly deletedAt?: number
       /** See `PutRequest.examined_at`. */
       readonly examinedAt?: number
@@ -119,7 +116,7 @@ interface Identified {
   readonly lowWater: number
   /**
    * Name of the writing client, or empty. It is stored with versions and conflicts, and is the
-   * actor of the write's own dots.
+   * actor of an offline write.
    */
   readonly author: string
   /** See `RequestFacts`. Stored entries may lack it. */

@@ -39,7 +39,6 @@ function evaluate(bytes: Buffer): void {
     writeTimestamp: timestamp(9),
     incarnation: 'first',
     clockActors: 2,
-    clockMaxAheadMicros: 0,
     valueByteLimit: 1 << 20,
     gcPoint: NEVER,
     base: 'unfetched',

@@ -240,8 +240,8 @@ export const DOCUMENTS_GROUP: MutantGroup = {
     {
       name: 'any-version-dates-a-field',
       rule: 'the head dates a field only if it directly follows the base',
-      where: 'src/versions/write-order.ts',
-      find: 'input.headFollowsBase === true && ',
+      where: 'src/migrations/own-dots.ts',
+      find: 'input.headFollowsBase && ',
       put: '',
       caughtBy: { tests: [SHARD] },
     },

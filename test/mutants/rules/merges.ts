@@ -18,9 +18,9 @@ export const MERGES: MutantGroup = {
     {
       name: 'late-put-is-increment',
       rule: 'a put that repeats a passed expiry is no increment',
-      where: 'src/versions/deletions.ts',
-      find: ', relative: false',
-      put: '',
+      where: 'src/versions/evaluate.ts',
+      find: 'relative: false',
+      put: 'relative: input.incoming.keepExpiry',
       caughtBy: { tests: [PATHS] },
     },
     {
@@ -107,8 +107,8 @@ export const MERGES: MutantGroup = {
       name: 'winner-erases-expiry',
       rule: 'a put that wins under lww keeps an expiry that it has not seen',
       where: 'src/versions/evaluate.ts',
-      find: 'newVersion(write, ownDot)',
-      put: 'newVersion(input, ownDot)',
+      find: 'newVersion(write)',
+      put: 'newVersion(input)',
       caughtBy: { tests: [PATHS] },
     },
     {

@@ -214,7 +214,6 @@ export class Overlay {
       incarnation: (peekContext(head.context) ?? seen).incarnation,
       // The shard enforces its limits when it evaluates the write.
       clockActors: Infinity,
-      clockMaxAheadMicros: Infinity,
       valueByteLimit: Infinity,
       gcPoint: NEVER,
       // Only the shard knows them. If they hide an edit of this actor, it rejects the write.
@@ -269,7 +268,6 @@ export class Overlay {
       value: valueOf(request.value),
       expiry: timestamp(request.expiry ?? 0),
       context: context ? (peekContext(context) ?? 'invalid') : 'none',
-      ownDots: [],
       actor: this.actor,
       ifAbsent: request.ifAbsent === true,
       author: '',
