@@ -1,10 +1,41 @@
 /**
- * Conflict detection with version vectors: has the writer seen every event of the key's newest
- * version, the head? It has seen the clock of the context that its read returned.
+ * The comparison of vector clocks, which detects conflicts: has the writer seen every event of the
+ * key's newest version, the head? It has seen the clock of the context that its read returned.
+ *
+ * In the README, Ada and Bob fetch the key `door`, whose clock is {store: 10}, and edit it offline:
+ *
+ * | edit         | the writer's context | the head's clock     | has the writer seen the head? |
+ * | ------------ | -------------------- | -------------------- | ----------------------------- |
+ * | Ada's, at 20 | {store: 10}          | {store: 10}          | yes: the edit is applied      |
+ * | Bob's, at 25 | {store: 10}          | {store: 10, ada: 20} | no: the edit is a conflict    |
+ *
+ * The conflict shows {store: 10, ada: 20} beside {store: 10, bob: 25}. Neither has seen the other,
+ * so they are concurrent. The policy then merges the edits, picks one, or rejects Bob's.
+ *
+ * `hasSeen` is that comparison. Offline writes make it in evaluate-offline.ts, online writes in
+ * `compareWithHead`, and the SDK's `compareClocks` in both directions (client/wire/clocks.ts).
  */
 import type { Timestamp } from '../base/ids.ts'
-import type { Context, UnknownCause, Version } from './version.ts'
+import type { Context, UnknownCause, VectorClock, Version } from './version.ts'
 import { clocksEqual, counterOf, greatestCounter } from './vector-clock.ts'
+
+/**
+ * Whether `clock` has seen every event of `other`: whether it has each actor's counter, or a higher
+ * one. Clocks are bounded, so the answer is `unknown` if `clock` may have pruned what it lacks.
+ */
+export function hasSeen(clock: VectorClock, other: VectorClock): 'yes' | 'no' | 'unknown' {
+  // Only a write prunes a clock, so `other` has seen a later one.
+  if (other.dropped > clock.dropped) return 'no'
+  let answer: 'yes' | 'unknown' = 'yes'
+  for (let at = 0; at < other.actors.length; at++) {
+    const counter = other.counters[at]!
+    const known = counterOf(clock, other.actors[at]!)
+    if (known >= counter) continue
+    if (known > 0 || counter > clock.dropped) return 'no'
+    answer = 'unknown'
+  }
+  return answer
+}
 
 export type Comparison =
   /** The writer has missed nothing: the new version succeeds the head, or is the key's first. */
@@ -16,17 +47,18 @@ export type Comparison =
 export const FOLLOWS: Comparison = { kind: 'follows' }
 
 /**
- * Compares an online write with the head. The timestamps of a key's versions increase, so a context
- * with a lower one has missed a write, provided that it comes from the key's history.
+ * Compares an online write with the head. The head has seen every earlier version of its key, so a
+ * context that it has not seen is not from the key's history. An earlier one has missed a write.
  */
 export function compareWithHead(context: Context, head: Version): Comparison {
   if (context.timestamp >= head.timestamp) {
     const isHead = context.timestamp === head.timestamp && clocksEqual(context.clock, head.clock)
     return isHead ? FOLLOWS : unknown('AHEAD')
   }
-  const excess = excessOf(context, head)
-  if (excess === 'certain') return unknown('AHEAD')
-  return { kind: 'missed', needsAncestor: excess === 'possible' }
+  const seen = hasSeen(head.clock, context.clock)
+  if (seen === 'no') return unknown('AHEAD')
+  // A pruned event may date from before the key was deleted and collected.
+  return { kind: 'missed', needsAncestor: seen === 'unknown' || context.clock.dropped > 0 }
 }
 
 /**
@@ -41,19 +73,4 @@ export function compareWithNothing(context: Context, gcPoint: Timestamp): Compar
 
 export function unknown(cause: UnknownCause): Comparison {
   return { kind: 'unknown', cause }
-}
-
-/** Whether the context contains an event that the head's clock does not. */
-function excessOf(context: Context, head: Version): 'none' | 'possible' | 'certain' {
-  const { actors, counters, dropped } = context.clock
-  if (dropped > head.clock.dropped) return 'certain'
-  // Events pruned from the context may date from before the key was deleted and collected.
-  let excess: 'none' | 'possible' = dropped > 0 ? 'possible' : 'none'
-  for (let at = 0; at < actors.length; at++) {
-    const known = counterOf(head.clock, actors[at]!)
-    if (counters[at]! <= known) continue
-    if (known > 0 || counters[at]! > head.clock.dropped) return 'certain'
-    excess = 'possible'
-  }
-  return excess
 }

@@ -2,7 +2,7 @@
  * Evaluates a write of offline edits. A device reads a stock of 10 and sells 1, another client sets
  * the stock to 15, and a week later the device sends 9 with its context and its base, the 10:
  *
- * 1. Compare. The head's clock has an event that the context lacks, so the device missed a write.
+ * 1. Compare (compare.ts). The head's clock has an event that the context lacks: a missed write.
  * 2. Check that the head is still the value that was edited: it has not been deleted, expired or
  *    been created again since. Every live version has its creation time for this.
  * 3. Merge against the base in the write, which gives 14. No step reads history, so the retention
@@ -15,6 +15,7 @@
  * table in docs/internals/versions.md "Offline edits" has the rules in the order of `decide`.
  */
 import { timestamp } from '../base/ids.ts'
+import { hasSeen } from './compare.ts'
 import { CONTEXT_OF_NOTHING } from './context.ts'
 import { hasStayedEmpty } from './deletions.ts'
 import type { Evaluation } from './evaluate.ts'
@@ -45,7 +46,6 @@ import type {
   Dot,
   ExplanationDetail,
   UnknownCause,
-  VectorClock,
   Version,
 } from './version.ts'
 import type { WriteInput } from './write-input.ts'
@@ -79,7 +79,7 @@ export function evaluateOffline(given: WriteInput, offline: OfflineWrite): Evalu
 function decide(edit: Edit): Evaluation {
   const { input, offline, base, dated } = edit
   const { current: head, incoming, policy } = input
-  if (edit.isHeadTheBase && hasSeenHead(edit)) return applied(input)
+  if (hasSeenHead(edit) && edit.isHeadTheBase) return applied(input)
   // A delete that removed nothing does not count, not even as the later write.
   if (edit.isHeadTheBase && hasStayedEmpty(input, edit.context ?? CONTEXT_OF_NOTHING))
     return applied(input)
@@ -219,14 +219,9 @@ function hasSeenHead(edit: Edit): boolean {
   const { input, offline, context } = edit
   const head = input.current
   if (head === undefined || head.timestamp === offline.ownAt) return true
+  if (context === undefined || hasSeen(context.clock, head.clock) !== 'yes') return false
   // A clock starts anew once its key is collected, so an old context may cover a new value.
-  return context !== undefined && covers(context.clock, head.clock) && !mayBeRecreated(edit, head)
-}
-
-function covers(clock: VectorClock, other: VectorClock): boolean {
-  const hasSeen = (actor: string, at: number): boolean =>
-    counterOf(clock, actor) >= other.counters[at]!
-  return clock.dropped >= other.dropped && other.actors.every(hasSeen)
+  return !mayBeRecreated(edit, head)
 }
 
 /** Whether the value of the base may have been deleted, and that of the head be another one. */

@@ -201,6 +201,13 @@ describe("a context that cannot be matched to the key's history", () => {
     assertUnknown(model.write(edit), 'AHEAD')
   })
 
+  it('is reported if the head lacks one of its events, also under lww, which reads no base', () => {
+    const { life, context } = readOnce()
+    life.written({ value: text('theirs') })
+    const forged = { ...context, clock: clockOf({ [STORE]: 1010, phone: 1005 }) }
+    assertUnknown(life.evaluate({ value: text('mine'), context: forged, policy: 'lww' }), 'AHEAD')
+  })
+
   it('is reported if its clock differs from that of its version', () => {
     const { life: model } = readOnce()
     const forged = contextOf({ ...model.head!, clock: clockOf({ [STORE]: 1009 }) })

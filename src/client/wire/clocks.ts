@@ -2,12 +2,11 @@
 import { types } from 'node:util'
 import { describeTyped } from '../../base/describe-value.ts'
 import { invalid } from '../../base/errors.ts'
-import { NEVER, timestamp } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { compareWithHead } from '../../versions/compare.ts'
-import { CONTEXT_OF_NOTHING, peekContext } from '../../versions/context.ts'
+import { hasSeen } from '../../versions/compare.ts'
+import { peekContext } from '../../versions/context.ts'
 import { clockProblem, clocksEqual, dropThrough } from '../../versions/vector-clock.ts'
-import type { VectorClock as SortedClock, Version } from '../../versions/version.ts'
+import type { VectorClock as SortedClock } from '../../versions/version.ts'
 import type { ConflictSide } from './conflicts.ts'
 
 /** The writes to one key that a version has seen. */
@@ -65,26 +64,11 @@ export function compareClocks(a: VectorClock, b: VectorClock): ClockOrder {
   return firstSeen === 'no' && secondSeen === 'no' ? 'concurrent' : 'unknown'
 }
 
-/**
- * Whether `other` has seen every write of `clock`. The server answers this question for a write
- * whose context has `clock`, on a key whose newest version is later and has `other`.
- */
+/** Whether `other` has seen every write of `clock`, including those that were pruned from it. */
 function isSeenBy(clock: SortedClock, other: SortedClock): 'yes' | 'no' | 'unknown' {
   // The server takes further pruning as proof of a later write, but truncation is no such proof.
-  const dropped = Math.min(clock.dropped, other.dropped)
-  const context = { ...CONTEXT_OF_NOTHING, clock: { ...clock, dropped } }
-  const found = compareWithHead(context, { ...LATER, clock: other })
-  if (found.kind !== 'missed') return 'no'
-  return found.needsAncestor || clock.dropped > 0 ? 'unknown' : 'yes'
-}
-
-/** A version that is later than `CONTEXT_OF_NOTHING`. */
-const LATER: Omit<Version, 'clock'> = {
-  timestamp: timestamp(1),
-  dot: { actor: '', counter: 0 },
-  author: '',
-  expiry: NEVER,
-  value: undefined,
+  const seen = hasSeen(other, { ...clock, dropped: 0 })
+  return seen === 'yes' && clock.dropped > 0 ? 'unknown' : seen
 }
 
 export function decodeClock({ counters, dropped }: wire.VectorClock.$Properties): VectorClock {
