@@ -10,6 +10,7 @@ import { MalformedBytes, type ByteReader } from '../base/bytes.ts'
 import { nodeId, type NodeId } from '../base/ids.ts'
 import { isRecord } from '../base/is-record.ts'
 import { parseRecord } from '../base/parse-record.ts'
+import { decodeCommand, type PlacementCommand } from '../placement/commands/command.ts'
 import { initialVotersOf, initialGroup } from '../placement/state/initial-group.ts'
 import type { NodeBoot } from '../placement/state/nodes.ts'
 import { readList } from '../shard/rows/field-codecs.ts'
@@ -20,8 +21,12 @@ type Fields = Record<string, unknown>
 const FIRST_BOOT: NodeBoot = { counter: 1, id: 'format-1' }
 const NOT_REGISTERED: NodeBoot = { counter: 0, id: '' }
 
-/** @throws MalformedBytes */
-export function upgradeCommand(command: Fields): Fields {
+/** Like `decodeCommand`, for an entry that any release may have written. */
+export function decodeLoggedCommand(bytes: Uint8Array, newest?: number): PlacementCommand {
+  return decodeCommand(bytes, newest, upgradeCommand)
+}
+
+function upgradeCommand(command: Fields): Fields {
   switch (command['kind']) {
     case 'bootstrap':
       return { ...command, members: withSortedVoters(recordsIn(command, 'members')) }

@@ -5,10 +5,9 @@
  * change.
  */
 import { maxSkewMicros } from '../base/clock-skew.ts'
-import type { Batch, OperationOf } from '../shard/messages/command.ts'
+import type { WriteEvaluator } from '../shard/evaluation/entry-context.ts'
 import { mayHaveExpired } from '../versions/deletions.ts'
-import { evaluateWrite, type Evaluation } from '../versions/evaluate.ts'
-import type { WriteInput } from '../versions/write-input.ts'
+import { evaluateWrite } from '../versions/evaluate.ts'
 import { WRITE_RULES } from '../versions/write-rules.ts'
 import { evaluateOwnDots } from './own-dots.ts'
 import { byEvaluation } from './shard-entries.ts'
@@ -31,11 +30,7 @@ export const writeRulesOf = byEvaluation(WRITE_RULES, {
 })
 
 /** Evaluates a put or delete of any release that is not an offline write. */
-export function evaluateLoggedWrite(
-  input: WriteInput,
-  write: OperationOf<'put' | 'delete'>,
-  limits: Batch['limits'],
-): Evaluation {
+export const evaluateLoggedWrite: WriteEvaluator = (input, write, limits) => {
   const { evaluation } = input
   const rules = writeRulesOf(evaluation)
   if (write.ownDots.length === 0) return evaluateWrite(input, rules)

@@ -51,7 +51,11 @@ import type { Batch, Command, CommandOf, KeyspaceRules } from './messages/comman
 import { planConflicts, type ConflictsPlan, type ConflictsRead } from './reads/conflict-reads.ts'
 import type { Descriptor, TokenRange } from './descriptor.ts'
 import { DroppedKeyspaces } from './state/dropped-keyspaces.ts'
-import { EntryContext, type ReleasedLocks } from './evaluation/entry-context.ts'
+import {
+  EntryContext,
+  type ReleasedLocks,
+  type WriteEvaluator,
+} from './evaluation/entry-context.ts'
 import type { Garbage } from './state/garbage.ts'
 import type { HeadEntry } from './state/head-entry.ts'
 import type { HeadCacheBudget } from './state/head-cache-budget.ts'
@@ -126,6 +130,7 @@ const LOADED_TABLES = ['prepared', 'outcomes', 'marks', 'conflicts'] as const
 
 export class ShardMachine {
   private readonly state: ShardState
+  private readonly evaluateWrite: WriteEvaluator
   /** The work of the last call of `apply` (evaluation/apply-limits.ts). */
   lastWork = 0
   /** Bytes that entries have rewritten since the last `stage`, also in prepare records. */
@@ -138,12 +143,13 @@ export class ShardMachine {
   /** The entry that has paused. */
   private run: EntryRun | undefined
 
-  private constructor(state: ShardState) {
+  private constructor(state: ShardState, evaluateWrite: WriteEvaluator) {
     this.state = state
+    this.evaluateWrite = evaluateWrite
   }
 
   /** Creates an empty shard. It exists on disk once the batch of its first `stage` is written. */
-  static empty(shard: NewShard, caches: HeadCacheBudget): ShardMachine {
+  static empty(shard: NewShard, caches: HeadCacheBudget, evaluate: WriteEvaluator): ShardMachine {
     const meta: MetaRow = {
       ...shard,
       lastTimestamp: NEVER,
@@ -160,7 +166,7 @@ export class ShardMachine {
       large: undefined,
       listedSince: NEVER,
     }
-    return new ShardMachine(new ShardState(meta, caches))
+    return new ShardMachine(new ShardState(meta, caches), evaluate)
   }
 
   /** The engine key ranges to read completely, in this order, for `load`. */
@@ -183,8 +189,9 @@ export class ShardMachine {
     meta: Uint8Array,
     tables: readonly (readonly Row[])[],
     caches: HeadCacheBudget,
+    evaluate: WriteEvaluator,
   ): ShardMachine {
-    const machine = new ShardMachine(new ShardState(decodeMeta(meta), caches))
+    const machine = new ShardMachine(new ShardState(decodeMeta(meta), caches), evaluate)
     const { state } = machine
     const [prepared = [], outcomes = [], marks = [], conflicts = []] = tables
     for (const record of state.preparedRows.load(prepared, state.incarnation)) {
@@ -522,7 +529,8 @@ export class ShardMachine {
     if (batch.commands.length === 0) state.lastTimestamp = batch.writeTimestamp
     if (batch.readBound > state.readBound) state.readBound = batch.readBound
     this.advance(index, term)
-    const child = context.split && new ShardMachine(splitOff(context, context.split))
+    const child =
+      context.split && new ShardMachine(splitOff(context, context.split), this.evaluateWrite)
     this.rewrittenBytes += context.producedBytes
     const { released, logged: conflicts } = context
     return { kind: 'applied', replies, released, conflicts, child }
@@ -551,7 +559,7 @@ export class ShardMachine {
       this.fetched,
       keptBytes,
     )
-    return new EntryRun(new EntryContext(state, batch, index, rows))
+    return new EntryRun(new EntryContext(state, batch, index, rows, this.evaluateWrite))
   }
 
   private keeps(bytes: number, { keptBytes }: ApplyLimits): boolean {

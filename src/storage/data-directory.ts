@@ -20,7 +20,6 @@ import { type NodeId, nodeId } from '../base/ids.ts'
 import { FIRST_VERSION, rangeProblem, type ClusterVersion, type Release } from '../base/release.ts'
 import { VERSION } from '../base/version.ts'
 import { type Contacts, NO_CONTACTS } from '../base/contacts.ts'
-import { upgradedNodeFile } from '../migrations/directory.ts'
 import { readContacts, writeContacts } from './contacts-file.ts'
 import type { Engine } from './engine.ts'
 import {
@@ -81,11 +80,8 @@ export interface DataDirectoryOptions {
   readonly path: string
   /** The identity that the configuration expects the directory to have. */
   readonly expected: { readonly [Field in keyof NodeIdentity]: NodeIdentity[Field] | undefined }
-  /**
-   * The bootstrap settings from the configuration, if any. A directory of format 1 does not store
-   * them.
-   */
-  readonly bootstrap?: BootstrapConfig | undefined
+  /** Converts the fields of a `node.json` that has an older format. Default: it is refused. */
+  readonly upgrade?: (file: string, fields: Record<string, unknown>) => Record<string, unknown>
   /** The cluster versions that this software supports. */
   readonly release: Release
   /** Called before anything is written, with undefined for a new directory. May reject. */
@@ -262,13 +258,13 @@ async function readStored(options: DataDirectoryOptions): Promise<NodeFile | und
   const { fileSystem, path } = options
   const file = joinPath(path, IDENTITY_FILE)
   const content = await withDirectoryErrors(path, () => readSmallFile(fileSystem, file))
-  return content && parseStored(file, content.toString('utf8'), options.bootstrap)
+  return content && parseStored(file, content.toString('utf8'), options.upgrade)
 }
 
 function parseStored(
   file: string,
   text: string,
-  configured: BootstrapConfig | undefined,
+  upgrade: DataDirectoryOptions['upgrade'],
 ): NodeFile {
   let parsed: Record<string, unknown> | null = null
   try {
@@ -278,7 +274,7 @@ function parseStored(
   }
   if (parsed === null)
     throw unusable(`${file} does not contain a JSON object: ${RESTORE_OR_REBUILD}`)
-  const fields = upgradedNodeFile(file, parsed, configured)
+  const fields = upgrade?.(file, parsed) ?? parsed
   const { formatVersion, clusterId, nodeId: id, directoryId, bootCounter } = fields
   if (formatVersion !== DIRECTORY_FORMAT) {
     const { software } = fields

@@ -9,6 +9,7 @@ import { ExportSearches } from '../../src/server/store/replica/read/export-searc
 import { rowsOf } from '../../src/server/store/replica/read/scan-page.ts'
 import { NO_LIMITS, type ApplyWait } from '../../src/shard/evaluation/apply-limits.ts'
 import type { IndexWriter } from '../../src/shard/rows/index-writer.ts'
+import { evaluateLoggedWrite } from '../../src/migrations/older-writes.ts'
 import { ShardMachine, type AppliedEntry } from '../../src/shard/machine.ts'
 import type { Batch } from '../../src/shard/messages/command.ts'
 import type { CommandReply, ReadRow } from '../../src/shard/messages/request.ts'
@@ -52,7 +53,11 @@ export class JoinedReplica {
     this.cacheBytes = cacheBytes
     const position = { appliedIndex: 0, appliedTerm: 0 }
     const shard = { segment: SEGMENT, descriptor: descriptorOf(), confState: CONF_STATE }
-    this.machine = ShardMachine.empty({ ...shard, ...position }, new HeadCacheBudget(cacheBytes))
+    this.machine = ShardMachine.empty(
+      { ...shard, ...position },
+      new HeadCacheBudget(cacheBytes),
+      evaluateLoggedWrite,
+    )
     this.machine.storeLargeAs(large)
   }
 
@@ -110,7 +115,12 @@ export class JoinedReplica {
     const bounds = ShardMachine.loadBounds(SHARD, SEGMENT)
     const tables = await Promise.all(bounds.map((range) => this.engine.iterate(range)))
     const meta = (await this.engine.get(metaKey(SHARD)))!
-    this.machine = ShardMachine.load(meta, tables, new HeadCacheBudget(this.cacheBytes))
+    this.machine = ShardMachine.load(
+      meta,
+      tables,
+      new HeadCacheBudget(this.cacheBytes),
+      evaluateLoggedWrite,
+    )
   }
 
   /** Sweeps up to `limit` garbage lists. */

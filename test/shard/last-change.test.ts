@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
+import { evaluateLoggedWrite } from '../../src/migrations/older-writes.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
 import { TimedCounts } from '../../src/shard/state/usage.ts'
 import { operationId, put, TestShard, write } from './replica.ts'
@@ -11,7 +12,12 @@ describe('the last change of a shard', () => {
     const { machine } = shard
     shard.replica.apply(shard.entry(write(operationId(1), put('a:1', 'v'))))
     const at = machine.lastTimestamp
-    const restarted = ShardMachine.load(machine.metaBytes(), [], machine.internals.heads.budget)
+    const restarted = ShardMachine.load(
+      machine.metaBytes(),
+      [],
+      machine.internals.heads.budget,
+      evaluateLoggedWrite,
+    )
     for (const each of [machine, restarted]) assert.equal(each.lastChangeBy(timestamp(2 * at)), at)
   })
 

@@ -6,6 +6,7 @@ import { decodeConflict } from '../../src/shard/rows/conflict-codec.ts'
 import { keyspaceBounds, metaKey, shardTableBounds } from '../../src/shard/rows/keys.ts'
 import { decodeMeta, versionRanges } from '../../src/shard/state/meta-row.ts'
 import { decodeChunk, encodeChunk, metaUnder, replicaRanges } from '../../src/shard/snapshot.ts'
+import { evaluateLoggedWrite } from '../../src/migrations/older-writes.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
 import { HeadCacheBudget } from '../../src/shard/state/head-cache-budget.ts'
 import { MalformedBytes } from '../../src/base/bytes.ts'
@@ -718,7 +719,12 @@ describe('shard machine', () => {
       assert.equal(copy.size, engine.size)
       const tables = ShardMachine.loadBounds(SHARD, fresh).map((bounds) => copy.read(bounds))
       const budget = new HeadCacheBudget(1 << 20)
-      const installed = ShardMachine.load(copy.get(metaKey(SHARD))!, tables, budget)
+      const installed = ShardMachine.load(
+        copy.get(metaKey(SHARD))!,
+        tables,
+        budget,
+        evaluateLoggedWrite,
+      )
       assert.equal(installed.segment, fresh)
       assert.equal(stateDigest(installed), stateDigest(shard.machine))
       assert.equal(versionsDigest(shard.replica, copy), versionsDigest(shard.replica))

@@ -40,6 +40,7 @@ import {
   targetOf,
   type LargeFormat,
 } from '../../src/shard/rows/large-rows.ts'
+import { evaluateLoggedWrite } from '../../src/migrations/older-writes.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
 import type { ConfirmResult } from '../../src/shard/reads/confirm.ts'
 import type { PointsResult } from '../../src/shard/reads/reads.ts'
@@ -243,6 +244,7 @@ export class TestReplica {
         appliedTerm: 0,
       },
       this.budget,
+      evaluateLoggedWrite,
     )
     this.flush()
   }
@@ -296,7 +298,12 @@ export class TestReplica {
     replica.budget = new HeadCacheBudget(cacheBytes)
     const { shard, segment: own } = this.machine
     const tables = ShardMachine.loadBounds(shard, own).map((bounds) => replica.engine.read(bounds))
-    replica.machine = ShardMachine.load(this.engine.get(metaKey(shard))!, tables, replica.budget)
+    replica.machine = ShardMachine.load(
+      this.engine.get(metaKey(shard))!,
+      tables,
+      replica.budget,
+      evaluateLoggedWrite,
+    )
     return replica
   }
 

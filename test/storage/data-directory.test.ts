@@ -3,6 +3,7 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path'
 import { FatalError, type FatalKind } from '../../src/base/errors.ts'
 import { RELEASE, releaseOf } from '../../src/base/release.ts'
+import { upgradedNodeFile } from '../../src/migrations/directory.ts'
 import { VERSION } from '../../src/base/version.ts'
 import { nodeId } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
@@ -32,6 +33,7 @@ async function open(
     path,
     expected: IDENTITY,
     release: RELEASE,
+    upgrade: (file, fields) => upgradedNodeFile(file, fields, undefined),
     newDirectoryId: () => 'd1',
     processId: 4711,
     openEngine: (engine, create) => openRocksEngine({ path: engine, createIfMissing: create }),

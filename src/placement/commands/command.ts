@@ -13,7 +13,6 @@ import { MalformedBytes } from '../../base/bytes.ts'
 import { parseRecord } from '../../base/parse-record.ts'
 import { RELEASE, type VersionRange } from '../../base/release.ts'
 import type { Definition } from '../state/collections.ts'
-import { upgradeCommand } from '../../migrations/formats.ts'
 import type { BackupMetadata } from '../../model/backup-metadata.ts'
 import type { BackupCommand } from './backup-command.ts'
 import { isKnownTo } from '../../migrations/placement-commands.ts'
@@ -331,17 +330,20 @@ export function encodeCommand(command: PlacementCommand): Buffer {
 
 /**
  * @param newest the highest cluster version that this software supports
+ * @param upgrade converts a command of format 1, which only a log can have
  * @throws FatalError `format-unsupported` if the format version or command kind is unknown
  * @throws MalformedBytes if the bytes were not written by `encodeCommand`
  */
 export function decodeCommand(
   bytes: Uint8Array,
   newest = RELEASE.supported.newest,
+  upgrade?: (command: Record<string, unknown>) => Record<string, unknown>,
 ): PlacementCommand {
   const { version, command: stored } = parseRecord(bytes, 'placement command')
-  if (version !== 1) requireVersion('placement command', version, COMMAND_VERSION)
+  const isOlder = version === 1 && upgrade !== undefined
+  if (!isOlder) requireVersion('placement command', version, COMMAND_VERSION)
   if (!isRecord(stored)) throw new MalformedBytes('placement command has no body')
-  const command = version === 1 ? upgradeCommand(stored) : stored
+  const command = isOlder ? upgrade(stored) : stored
   const { kind } = command
   if (typeof kind !== 'string' || !isKnownTo(newest, kind)) {
     throw new FatalError(

@@ -22,6 +22,7 @@ import { SeededRandom } from '../../base/random.ts'
 import { OLDEST_SERVED, RELEASE } from '../../base/release.ts'
 import type { Config, NodeConfig } from '../../config/config.ts'
 import { partsOf } from '../../config/memory.ts'
+import { upgradedNodeFile } from '../../migrations/directory.ts'
 import { refuseOlderCluster } from '../../migrations/guard.ts'
 import { SERVER_OPTIONS } from '../../net/grpc/channel.ts'
 import { clusterIdInterceptor } from '../../net/grpc/cluster-id.ts'
@@ -238,6 +239,7 @@ export function openDirectory(
   check?: (stored: NodeFile | undefined) => Promise<void>,
 ): Promise<DataDirectory> {
   const { members, replicas, initialShards } = config
+  const founding = members.length === 0 ? undefined : { members, replicas, initialShards }
   return openDataDirectory({
     fileSystem,
     path: config.data,
@@ -245,7 +247,7 @@ export function openDirectory(
       clusterId: config.clusterId,
       nodeId: config.nodeId === undefined ? undefined : nodeId(config.nodeId),
     },
-    bootstrap: members.length === 0 ? undefined : { members, replicas, initialShards },
+    upgrade: (file, fields) => upgradedNodeFile(file, fields, founding),
     release: RELEASE,
     checkCluster: check,
     newDirectoryId: () => randomHex(16),

@@ -17,8 +17,16 @@ import type { ConfState } from '../../raft/messages.ts'
 import type { LockHolder, Footprint } from '../../txn/locks.ts'
 import type { DetectedConflict, PrepareRecord, Rejection } from '../../txn/types.ts'
 import { rulesOf, type EvaluationRules } from '../../migrations/shard-entries.ts'
+import type { Evaluation } from '../../versions/evaluate.ts'
+import type { WriteInput } from '../../versions/write-input.ts'
 import type { PrunedPage, Version } from '../../versions/version.ts'
-import type { Batch, Command, KeyspaceRules, KeyspaceShare } from '../messages/command.ts'
+import type {
+  Batch,
+  Command,
+  KeyspaceRules,
+  KeyspaceShare,
+  OperationOf,
+} from '../messages/command.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import { truncateConflict } from '../rows/conflict-codec.ts'
@@ -43,11 +51,22 @@ export interface PlannedSplit {
   readonly shares: readonly KeyspaceShare[]
 }
 
+/**
+ * Evaluates a put or delete that is not an offline write. Today's entries need only
+ * versions/evaluate.ts, but the node supplies a function that also knows those of older releases.
+ */
+export type WriteEvaluator = (
+  input: WriteInput,
+  write: OperationOf<'put' | 'delete'>,
+  limits: Batch['limits'],
+) => Evaluation
+
 export class EntryContext {
   readonly state: ShardState
   readonly batch: Batch
   /** The rules of the entry's evaluation version. */
   readonly evaluation: EvaluationRules
+  readonly evaluateWrite: WriteEvaluator
   readonly index: number
   readonly rows: EntryRows
   readonly released: ReleasedLocks[] = []
@@ -80,10 +99,17 @@ export class EntryContext {
   /** The head cache's change counter at the start of the entry. */
   private readonly changeCounterAtStart: number
 
-  constructor(state: ShardState, batch: Batch, index: number, rows: EntryRows) {
+  constructor(
+    state: ShardState,
+    batch: Batch,
+    index: number,
+    rows: EntryRows,
+    evaluateWrite: WriteEvaluator,
+  ) {
     this.state = state
     this.batch = batch
     this.evaluation = rulesOf(batch.evaluationVersion)
+    this.evaluateWrite = evaluateWrite
     this.index = index
     this.rows = rows
     this.changeCounterAtStart = state.heads.changeCounter

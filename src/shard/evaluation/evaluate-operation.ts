@@ -16,7 +16,6 @@ import { withRecordEnd } from '../../versions/record-end.ts'
 import { blindVersion, type Evaluation } from '../../versions/evaluate.ts'
 import { evaluateOffline } from '../../versions/evaluate-offline.ts'
 import type { EncodedEdit } from '../../versions/encoded-edit.ts'
-import { evaluateLoggedWrite } from '../../migrations/older-writes.ts'
 import type { EvaluationRules } from '../../migrations/shard-entries.ts'
 import { endOfTtl, hasPassed } from '../../versions/expiry.ts'
 import { editedVersion, editValue } from '../../versions/operations.ts'
@@ -205,7 +204,7 @@ export function evaluateCompared(
   }
   let result = withRecordEnd(
     input,
-    offline ? evaluateOffline(input, offline) : evaluateLoggedWrite(input, write, batch.limits),
+    offline ? evaluateOffline(input, offline) : context.evaluateWrite(input, write, batch.limits),
   )
   if (offline) context.baseBytes += context.liveBytes(entry)
   let builtOnExpiry = NEVER
@@ -217,7 +216,7 @@ export function evaluateCompared(
       base === 'gone' ? undefined : context.supersededAt(entry, base.timestamp)
     const headFollowsBase = tentative === undefined && baseSupersededAt === current!.timestamp
     const withBase: WriteInput = { ...input, base, headFollowsBase, baseSupersededAt }
-    result = withRecordEnd(withBase, evaluateLoggedWrite(withBase, write, batch.limits))
+    result = withRecordEnd(withBase, context.evaluateWrite(withBase, write, batch.limits))
   }
   return recorded(context, write, entry, tentative, input, result, builtOnExpiry)
 }

@@ -6,6 +6,7 @@ import {
   decodePlacementRow,
   encodePlacementRow,
 } from '../../../src/server/store/placement/placement-row.ts'
+import { decodeLoggedCommand } from '../../../src/migrations/formats.ts'
 import {
   decodeCommand,
   decodeReply,
@@ -38,12 +39,12 @@ const snapshot = busy.toSnapshot()
 export const PLACEMENT_TARGETS: readonly Target[] = [
   {
     name: 'a command of placement',
-    covers: [decodeCommand],
+    covers: [decodeCommand, decodeLoggedCommand],
     form: 'json',
     sample: samplesOf(anyCommand, encodeCommand),
     decode: (bytes) => {
       const machine = PlacementMachine.fromSnapshot(snapshot)
-      machine.apply(machine.appliedIndex + 1, decodeCommand(bytes))
+      machine.apply(machine.appliedIndex + 1, decodeLoggedCommand(bytes))
       // Accepted input must also survive a snapshot, for restarts and for other nodes.
       PlacementMachine.fromSnapshot(machine.toSnapshot())
       new ClusterView().apply(decodeDelta(encodeDelta(machine.view.toDelta())))

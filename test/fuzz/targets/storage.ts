@@ -5,6 +5,7 @@ import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
 import { FatalError } from '../../../src/base/errors.ts'
 import { nodeId, replicaId, segment, shardId } from '../../../src/base/ids.ts'
 import { readContacts } from '../../../src/storage/contacts-file.ts'
+import { upgradedNodeFile } from '../../../src/migrations/directory.ts'
 import { openDataDirectory } from '../../../src/storage/data-directory.ts'
 import { MemoryDisk } from '../../storage/memory/memory-files.ts'
 import {
@@ -86,6 +87,7 @@ async function opened(name: string, content: Buffer): Promise<void> {
     newDirectoryId: () => 'd',
     expected: { clusterId: undefined, nodeId: undefined },
     release: RELEASE,
+    upgrade: (name, fields) => upgradedNodeFile(name, fields, undefined),
     openEngine: reached,
     openLog: reached,
   })

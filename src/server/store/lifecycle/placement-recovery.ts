@@ -7,7 +7,7 @@
 import { assert } from '../../../base/assert.ts'
 import { FatalError } from '../../../base/errors.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId, type ReplicaId } from '../../../base/ids.ts'
-import { decodeCommand } from '../../../placement/commands/command.ts'
+import { decodeLoggedCommand } from '../../../migrations/formats.ts'
 import { EPOCH_MAX, nextEpoch, COUNTER_GAP } from '../../../placement/state/recovery-epoch.ts'
 import { initialVotersOf, initialGroup } from '../../../placement/state/initial-group.ts'
 import { PlacementMachine } from '../../../placement/machine.ts'
@@ -168,7 +168,7 @@ async function applyRemainingLog(
 
 function applyEntry(machine: PlacementMachine, entry: Entry, initial: Descriptor): void {
   if (entry.type === 'normal') {
-    if (entry.data.length > 0) machine.apply(entry.index, decodeCommand(entry.data))
+    if (entry.data.length > 0) machine.apply(entry.index, decodeLoggedCommand(entry.data))
     return
   }
   const group = machine.view.placement ?? initial

@@ -12,13 +12,13 @@ import { PLACEMENT_SHARD, type NodeId, type ReplicaId } from '../../../base/ids.
 import type { MembersResponse, MembersRequest } from '../../../net/peer/transport.ts'
 import { decodeConfChange, type Entry, type RawNode, type Snapshot } from '../../../raft/index.ts'
 import {
-  decodeCommand,
   encodeCommand,
   type PlacementCommand,
   type PlacementRejection,
   type PlacementReply,
 } from '../../../placement/commands/command.ts'
 import { versionRejection } from '../../../placement/commands/cluster-version.ts'
+import { decodeLoggedCommand } from '../../../migrations/formats.ts'
 import { COMMAND_GATES } from '../../../migrations/placement-commands.ts'
 import { PlacementMachine } from '../../../placement/machine.ts'
 import type { MapDelta } from '../../../placement/map/cluster-view.ts'
@@ -224,7 +224,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
     if (entry.data.length === 0) return
     const { reply, changes } = this.machine.apply(
       entry.index,
-      decodeCommand(entry.data, this.options.maxSupportedVersion),
+      decodeLoggedCommand(entry.data, this.options.maxSupportedVersion),
     )
     if (changes.version !== changes.since) this.options.changed(changes)
     this.proposals.get(entry.index)?.done(reply)
