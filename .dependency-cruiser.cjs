@@ -25,6 +25,7 @@ const TABLE = {
     'placement',
     'security',
   ],
+  migrations: ['base', 'versions', 'shard', 'placement', 'net'],
   server: [
     'base',
     'model',
@@ -36,6 +37,7 @@ const TABLE = {
     'shard',
     'placement',
     'net',
+    'migrations',
     'gen',
     'config',
     'metrics',
@@ -163,36 +165,6 @@ const LAYERS = {
   },
 }
 
-// The files of src/migrations/ that belong to the server's layer. The others belong to the cores'.
-const SERVER_MIGRATIONS = '^src/migrations/(cluster|guard)\\.ts$'
-
-// Who may import each file of src/migrations/.
-const MIGRATIONS = {
-  'shard-entries': [
-    'versions/(merge-list|merge-text|operations|types/type|write-input)',
-    'shard/(entries/command-codec|reads/validation)',
-    'shard/evaluation/(compare|entry-context|evaluate-operation)',
-    'server/(gateway/txn/transaction-plan|gateway/txn/transactions|store/replica/gc-points)',
-    'client/api/(offline/offline-rules|transactions/overlay)',
-  ],
-  'older-writes': ['shard/evaluation/evaluate-operation'],
-  'older-documents': ['versions/json/merge'],
-  'placement-commands': [
-    'placement/commands/apply-(access|backups|cluster|tasks)',
-    'placement/commands/(cluster-version|command|keyspace-events)',
-    'placement/(map/cluster-view|map/name-history|state/enforced-rule|state/group-size)',
-    'server/store/placement/placement-replica',
-  ],
-  'placement-settings': [
-    'placement/(commands/apply-cluster|commands/cluster-version|map/cluster-view)',
-  ],
-  formats: ['placement/commands/command', 'server/store/placement/placement-row'],
-  'replica-state': ['shard/state/meta-row'],
-  cluster: ['server/.*'],
-  guard: ['server/process/node-process'],
-  directory: ['storage/data-directory'],
-}
-
 /** The path pattern of a layer. */
 function pathOf(folder, layer) {
   if (layer === '') return `^src/${folder}/[^/]+$`
@@ -206,7 +178,7 @@ module.exports = {
       name: `${folder}-imports-only-${allowed.join('-') || 'nothing'}`,
       severity: 'error',
       from: { path: `^src/${folder}/` },
-      to: { path: '^src/', pathNot: `^src/(${[folder, ...allowed, 'migrations'].join('|')})/` },
+      to: { path: '^src/', pathNot: `^src/(${[folder, ...allowed].join('|')})/` },
     })),
     ...Object.entries(LAYERS).flatMap(([folder, layers]) =>
       Object.entries(layers).map(([layer, allowed]) => ({
@@ -219,36 +191,10 @@ module.exports = {
         },
       })),
     ),
-    ...Object.entries(MIGRATIONS).map(([file, importers]) => ({
-      name: `only-listed-files-import-migrations-${file}`,
-      severity: 'error',
-      from: { pathNot: ['^src/migrations/', ...importers.map((each) => `^src/${each}\\.ts$`)] },
-      to: { path: `^src/migrations/${file}\\.ts$` },
-    })),
-    {
-      name: 'every-migration-lists-its-importers',
-      severity: 'error',
-      from: { pathNot: '^src/migrations/' },
-      to: { path: `^src/migrations/(?!(${Object.keys(MIGRATIONS).join('|')})\\.ts$)` },
-    },
-    {
-      name: 'migrations-of-the-cores-import-only-cores',
-      severity: 'error',
-      from: { path: '^src/migrations/', pathNot: SERVER_MIGRATIONS },
-      to: {
-        path: [
-          `^src/(?!(${[...TABLE.placement, 'placement', 'migrations'].join('|')})/)`,
-          SERVER_MIGRATIONS,
-        ],
-      },
-    },
     {
       name: 'cores-do-no-io',
       severity: 'error',
-      from: {
-        path: '^src/(raft|txn|shard|placement|versions|migrations)/',
-        pathNot: SERVER_MIGRATIONS,
-      },
+      from: { path: '^src/(raft|txn|shard|placement|versions|migrations)/' },
       to: { dependencyTypes: ['core'] },
     },
     {

@@ -1,6 +1,6 @@
 /**
  * Every feature that a node of the previous release could not follow, with the cluster version that
- * enables it. What apply computes has its own tables, in src/migrations/. See
+ * enables it. What apply computes has its own tables, which src/migrations/README.md lists. See
  * docs/internals/upgrades.md "Feature gates".
  */
 import { RingKvError } from './errors.ts'

@@ -1,7 +1,7 @@
 /**
- * What only older log entries need in the merge of documents. Each row names a rule of
- * shard-entries.ts, and replaces the functions of document-rules.ts for entries from before
- * that rule. Their results, and the steps that they count, must never change.
+ * What only older log entries need in the merge of documents. Each row names an evaluation rule,
+ * and replaces the functions of document-rules.ts for entries from before that rule. Their results,
+ * and the steps that they count, must never change.
  */
 import { byEvaluation } from './shard-entries.ts'
 import { diffSequences, type WorkBudget } from '../versions/sequence-diff.ts'

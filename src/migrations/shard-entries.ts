@@ -3,7 +3,7 @@
  * and each is evaluated by the rules of its own version, so a released row never changes. Any
  * change to a result needs a new rule, even one caused by a dependency or to a stored message.
  *
- * older-writes.ts, own-dots.ts and older-documents.ts say how a write is evaluated without each rule.
+ * src/migrations/README.md lists the files that evaluate a write without each rule.
  */
 import { RELEASE } from '../base/release.ts'
 

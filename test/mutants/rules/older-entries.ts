@@ -36,8 +36,8 @@ const PLACEMENT_CHECKS: readonly Check[] = [
   ['former-name', 'map/name-history', 'return { ...keyspace, name }', '{}'],
   ['dropped-partition', 'map/name-history', 'return { id, name, droppedAt }', '{}'],
   ['setting', 'commands/apply-cluster', 'versionOfSetting(name) > number', 'false'],
-  ['participants', '../migrations/placement-settings', 'version < 11', 'false'],
-  ['split-size', '../migrations/placement-settings', 'version < 12', 'false'],
+  ['participants', 'state/older-settings', 'version < 11', 'false'],
+  ['split-size', 'state/older-settings', 'version < 12', 'false'],
   ['cancellation', 'commands/apply-tasks', '!mayCancelEarly', 'false'],
   [
     'imported-users',
