@@ -2,7 +2,7 @@
  * Evaluates a write of offline edits. A device reads a stock of 10 and sells 1, another client sets
  * the stock to 15, and a week later the device sends 9 with its context and its base, the 10:
  *
- * 1. Compare. The head's clock has an event that the context lacks, so the device missed a write.
+ * 1. Compare (compare.ts). The head's clock has an event that the context lacks: a missed write.
  * 2. Check that the head is still the value that was edited: it has not been deleted, expired or
  *    been created again since. Every live version has its creation time for this.
  * 3. Merge against the base in the write, which gives 14. No step reads history, so the retention
@@ -15,11 +15,13 @@
  * table in docs/internals/versions.md "Offline edits" has the rules in the order of `decide`.
  */
 import { timestamp } from '../base/ids.ts'
+import { hasSeen } from './compare.ts'
 import { CONTEXT_OF_NOTHING } from './context.ts'
 import { hasStayedEmpty } from './deletions.ts'
 import type { Evaluation } from './evaluate.ts'
 import { hasPassed } from './expiry.ts'
-import { ownDotOf, sideOf } from './explain.ts'
+import { sideOf } from './explain.ts'
+import { givenOrder, laterOf, type FieldOrder, type TimeSpan } from './json/field-order.ts'
 import { applyPatch } from './json/patch.ts'
 import { keptVersion, mergedVersion, newVersion } from './new-version.ts'
 import { applySplice, digestOf } from './offline-base.ts'
@@ -30,7 +32,13 @@ import { resolveConflict } from './resolve.ts'
 import { listLength, sliceList } from './types/list.ts'
 import { valuesEqual } from './value-codec.ts'
 import type { Value } from './value.ts'
-import { advanceClock, compareDots, counterOf, EMPTY_CLOCK } from './vector-clock.ts'
+import {
+  advanceClock,
+  compareDots,
+  counterOf,
+  EMPTY_CLOCK,
+  greatestCounter,
+} from './vector-clock.ts'
 import type {
   ConflictExplanation,
   ConflictReason,
@@ -39,11 +47,9 @@ import type {
   Dot,
   ExplanationDetail,
   UnknownCause,
-  VectorClock,
   Version,
 } from './version.ts'
 import type { WriteInput } from './write-input.ts'
-import { fieldOrderOf } from './write-order.ts'
 
 /** A write, with what the rules ask about it. */
 interface Edit {
@@ -74,7 +80,7 @@ export function evaluateOffline(given: WriteInput, offline: OfflineWrite): Evalu
 function decide(edit: Edit): Evaluation {
   const { input, offline, base, dated } = edit
   const { current: head, incoming, policy } = input
-  if (edit.isHeadTheBase && hasSeenHead(edit)) return applied(input)
+  if (hasSeenHead(edit) && edit.isHeadTheBase) return applied(input)
   // A delete that removed nothing does not count, not even as the later write.
   if (edit.isHeadTheBase && hasStayedEmpty(input, edit.context ?? CONTEXT_OF_NOTHING))
     return applied(input)
@@ -106,15 +112,14 @@ function lastWriteWins(edit: Edit): Evaluation {
   if (input.current === undefined && dated.counter <= input.gcPoint)
     return unknownContext(edit, 'COLLECTED')
   if (!passesTests(edit)) return conflict(edit, 'TEST_FAILED')
-  return resolved(edit, 'WON', newVersion(input, ownDotOf(input.incoming)))
+  return resolved(edit, 'WON', newVersion(input))
 }
 
 function merge(edit: Edit, head: Version): Evaluation {
   const { input, offline, base, isHeadTheBase, context } = edit
   const { value, mergeRules } = input.incoming
-  const missed = { head, relation: 'CONCURRENT', base: undefined } as const
   const merged = (result: Value | undefined): Evaluation =>
-    resolved(edit, 'MERGED', mergedVersion(input, missed, result))
+    resolved(edit, 'MERGED', mergedVersion(input, result))
   const isContinued = value !== undefined && offline.start === 'same'
   // A field under `lww` that was changed and changed back may still win, so documents always merge.
   const areDocuments = isContinued && value.type === 'json' && base?.type === 'json'
@@ -130,7 +135,7 @@ function merge(edit: Edit, head: Version): Evaluation {
     mergesCreations: knewOfNoValue || offline.relative || value.type === 'json',
     relative: offline.relative,
     paths: mergeRules,
-    fieldOrder: fieldOrderOf(input, missed),
+    fieldOrder: fieldOrderOf(input),
   })
   if (result.kind === 'merged') return merged(result.value)
   const extended = withAddedElements(edit, head.value)
@@ -191,9 +196,9 @@ function editOf(given: WriteInput, offline: OfflineWrite): Edit {
     value: live,
     expiry,
     keepExpiry: keepExpiry && !isWhole,
-    ownDots: [counter],
+    dot: { actor, counter },
     editTimes: live && incoming.editTimes,
-    deletedAt: live !== undefined && offline.start !== 'same' ? counter : undefined,
+    recreates: live !== undefined && offline.start !== 'same',
   }
   const input = { ...given, incoming: write }
   return { input, offline, context, dated, base, isHeadTheBase, hasExpired }
@@ -215,14 +220,9 @@ function hasSeenHead(edit: Edit): boolean {
   const { input, offline, context } = edit
   const head = input.current
   if (head === undefined || head.timestamp === offline.ownAt) return true
+  if (context === undefined || hasSeen(context.clock, head.clock) !== 'yes') return false
   // A clock starts anew once its key is collected, so an old context may cover a new value.
-  return context !== undefined && covers(context.clock, head.clock) && !mayBeRecreated(edit, head)
-}
-
-function covers(clock: VectorClock, other: VectorClock): boolean {
-  const hasSeen = (actor: string, at: number): boolean =>
-    counterOf(clock, actor) >= other.counters[at]!
-  return clock.dropped >= other.dropped && other.actors.every(hasSeen)
+  return !mayBeRecreated(edit, head)
 }
 
 /** Whether the value of the base may have been deleted, and that of the head be another one. */
@@ -234,6 +234,21 @@ function mayBeRecreated({ input, offline, context, base }: Edit, head: AnyVersio
   return (head.recreatedAt ?? Math.min(head.timestamp, input.gcPoint)) > createdBy
 }
 
+/**
+ * How the edits of a field with the rule `lww` are ordered. Unless the write has the times of its
+ * edits, it counts as one edit.
+ * @param theirs when the other edit may have been made
+ */
+export function fieldOrderOf(
+  { current, incoming: { dot, editTimes, mergeRules } }: WriteInput,
+  theirs: TimeSpan = { from: 0, to: greatestCounter(current!.clock) },
+): FieldOrder | undefined {
+  if (mergeRules === undefined) return undefined
+  if (editTimes !== undefined) return givenOrder(editTimes.fields)
+  const later = laterOf(theirs, { from: dot!.counter, to: dot!.counter })
+  return { covers: () => false, laterSide: () => later }
+}
+
 function passesTests({ input, offline: { tests } }: Edit): boolean {
   if (tests.length === 0) return true
   const stored = loaded(input.current?.value)
@@ -243,7 +258,7 @@ function passesTests({ input, offline: { tests } }: Edit): boolean {
 // ---- results ------------------------------------------------------------------------------------
 
 function applied(input: WriteInput): Evaluation {
-  const version = newVersion(input, ownDotOf(input.incoming))
+  const version = newVersion(input)
   return { kind: 'write', outcome: 'APPLIED', version, storeDot: false, conflict: undefined }
 }
 
