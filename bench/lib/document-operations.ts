@@ -5,7 +5,7 @@ import { mergeDocuments } from '../../src/versions/json/merge.ts'
 import { applyPatch } from '../../src/versions/json/patch.ts'
 import { parsePatch, type PatchStep } from '../../src/versions/json/patch-steps.ts'
 import type { JsonValue } from '../../src/versions/value.ts'
-import { NEWEST_RULES } from '../../src/migrations/shard-entries.ts'
+import { NEWEST_RULES } from '../../src/versions/evaluation-rules.ts'
 
 export const SMALL_BYTES = 100 << 10
 /** The largest document under the default limit, which includes its tag and length. */

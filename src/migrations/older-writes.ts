@@ -1,6 +1,6 @@
 /**
  * What only older log entries need in the evaluation of a put or delete. Each row names a rule of
- * migrations/shard-entries.ts, and replaces the functions of write-rules.ts for entries from
+ * versions/evaluation-rules.ts, and replaces the functions of write-rules.ts for entries from
  * before that rule. The rows are in the order of their releases, and their results must never
  * change.
  */
@@ -10,7 +10,7 @@ import { mayHaveExpired } from '../versions/deletions.ts'
 import { evaluateWrite } from '../versions/evaluate.ts'
 import { WRITE_RULES } from '../versions/write-rules.ts'
 import { evaluateOwnDots } from './own-dots.ts'
-import { byEvaluation } from './shard-entries.ts'
+import { byEvaluation } from '../versions/evaluation-rules.ts'
 
 const never = (): boolean => false
 const none = (): undefined => undefined

@@ -18,7 +18,7 @@
  * (merge-moves.ts).
  */
 import type { Diff } from './alignments.ts'
-import { NEWEST_RULES, type EvaluationRules } from '../migrations/shard-entries.ts'
+import { NEWEST_RULES, type EvaluationRules } from './evaluation-rules.ts'
 import { isAppend, mergeUnambiguously, removedBy, type Orders } from './merge-ambiguous.ts'
 import { isSameReordering, moveConflict } from './merge-moves.ts'
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'

@@ -11,7 +11,7 @@
  */
 import { diff3MergeRegions } from 'node-diff3'
 import type { Diff } from './alignments.ts'
-import { NEWEST_RULES } from '../migrations/shard-entries.ts'
+import { NEWEST_RULES } from './evaluation-rules.ts'
 import { mergeUnambiguously, type Orders, type Positions } from './merge-ambiguous.ts'
 import { numberElements, type PackedElements } from './packed-elements.ts'
 import { moveConflict } from './merge-moves.ts'

@@ -1,6 +1,6 @@
 /** The input to the evaluation of a write (evaluate.ts). */
 import type { Timestamp } from '../base/ids.ts'
-import type { EvaluationRules } from '../migrations/shard-entries.ts'
+import type { EvaluationRules } from './evaluation-rules.ts'
 import type { EditTimes } from './json/field-order.ts'
 import type { PathRule } from './json/rules.ts'
 import type { AnyVersion } from './outline.ts'

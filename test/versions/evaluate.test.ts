@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
 import { evaluateWrite, type Evaluation } from '../../src/versions/evaluate.ts'
-import { NEWEST_RULES } from '../../src/migrations/shard-entries.ts'
+import { NEWEST_RULES } from '../../src/versions/evaluation-rules.ts'
 import { redateVersion } from '../../src/versions/store-version.ts'
 import { counterOf } from '../../src/versions/vector-clock.ts'
 import {

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { SeededRandom, type Random } from '../../src/base/random.ts'
-import { NEWEST_RULES, rulesOf, type EvaluationRules } from '../../src/migrations/shard-entries.ts'
+import { NEWEST_RULES, rulesOf, type EvaluationRules } from '../../src/versions/evaluation-rules.ts'
 import { parseRules } from '../../src/versions/json/rules.ts'
 import { mergeValues } from '../../src/versions/merge.ts'
 import type { Value } from '../../src/versions/value.ts'

@@ -14,7 +14,7 @@ import { diffChunks } from '../../src/versions/types/list-diff.ts'
 import { LIST, listLength, sliceList } from '../../src/versions/types/list.ts'
 import { readValue, valueBytes, valuesEqual, writeValue } from '../../src/versions/value-codec.ts'
 import type { ListValue, Scalar } from '../../src/versions/value.ts'
-import { NEWEST_RULES } from '../../src/migrations/shard-entries.ts'
+import { NEWEST_RULES } from '../../src/versions/evaluation-rules.ts'
 
 /** Few distinct values, so that lists repeat themselves. Some are larger than a chunk. */
 const anElement: fc.Arbitrary<Scalar> = fc.nat(40).map((n) => {

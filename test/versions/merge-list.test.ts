@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import * as fc from 'fast-check'
-import { NEWEST_RULES, rulesOf } from '../../src/migrations/shard-entries.ts'
+import { NEWEST_RULES, rulesOf } from '../../src/versions/evaluation-rules.ts'
 import { mergeLists } from '../../src/versions/merge-list.ts'
 import type { MergeResult } from '../../src/versions/merge-result.ts'
 import { LIST } from '../../src/versions/types/list.ts'

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import * as fc from 'fast-check'
 import { diff3MergeRegions } from 'node-diff3'
 import type { MergeResult } from '../../src/versions/merge-result.ts'
-import { NEWEST_RULES, rulesOf } from '../../src/migrations/shard-entries.ts'
+import { NEWEST_RULES, rulesOf } from '../../src/versions/evaluation-rules.ts'
 import { mergeTexts } from '../../src/versions/merge-text.ts'
 import { holds } from './support.ts'
 

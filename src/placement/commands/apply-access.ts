@@ -2,7 +2,7 @@
  * Applies RBAC commands: changes to users, roles and token keys. Invariant: at least one user has
  * the root role, because otherwise the cluster could lock out all administrators.
  */
-import { hasRule } from '../../migrations/placement-commands.ts'
+import { hasRule } from '../state/version-rules.ts'
 import {
   INITIAL_USER,
   ROLES_MAX,

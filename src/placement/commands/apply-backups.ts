@@ -1,6 +1,6 @@
 /** Applies the commands that protect history for a backup repository and that export metadata. */
 import type { BackupMetadata } from '../../model/backup-metadata.ts'
-import { hasRule } from '../../migrations/placement-commands.ts'
+import { hasRule } from '../state/version-rules.ts'
 import { timestamp } from '../../base/ids.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { keyspacesAt, selectedSince } from '../state/keyspace-history.ts'

@@ -1,6 +1,6 @@
 /** Applies cluster-wide commands: bootstrap, creation of the initial shards, and settings. */
-import { hasRule } from '../../migrations/placement-commands.ts'
-import { defaultSettingsAt, versionOfSetting } from '../../migrations/placement-settings.ts'
+import { hasRule } from '../state/version-rules.ts'
+import { defaultSettingsAt, versionOfSetting } from '../state/older-settings.ts'
 import { replicaId, shardId, TOKEN_END } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { InitialMember, Command } from './command.ts'

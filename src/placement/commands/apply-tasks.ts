@@ -2,7 +2,7 @@
  * Applies the commands that start and end tasks. A task and the node intent that it implies change
  * atomically, in one log entry.
  */
-import { hasRule } from '../../migrations/placement-commands.ts'
+import { hasRule } from '../state/version-rules.ts'
 import { timestamp, type NodeId, type Timestamp } from '../../base/ids.ts'
 import { setNodeIntent } from './apply-nodes.ts'
 import type { Command } from './command.ts'

@@ -14,11 +14,11 @@ import {
 } from '../../base/release.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { Command, PlacementRejection } from './command.ts'
-import { hasRule } from '../../migrations/placement-commands.ts'
+import { hasRule } from '../state/version-rules.ts'
 import { ALWAYS_BOUND } from './id-binding.ts'
 import type { NodeRecord } from '../state/nodes.ts'
 import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
-import { upgradedSettings } from '../../migrations/placement-settings.ts'
+import { upgradedSettings } from '../state/older-settings.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 
 type SetVersion = Command<'set-cluster-version'>

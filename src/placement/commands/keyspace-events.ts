@@ -4,7 +4,7 @@ import { withEvents } from '../state/keyspace-history.ts'
 import type { Outcome, PlacementState } from '../state/placement-state.ts'
 import { commandProblem } from './command-check.ts'
 import type { Command, PlacementCommand } from './command.ts'
-import { hasRule } from '../../migrations/placement-commands.ts'
+import { hasRule } from '../state/version-rules.ts'
 
 const KINDS = [
   'create-keyspace',

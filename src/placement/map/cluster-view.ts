@@ -8,14 +8,14 @@
 import { PLACEMENT_SHARD, type KeyspaceId, type NodeId, type ShardId } from '../../base/ids.ts'
 import { FIRST_VERSION, type ClusterVersion } from '../../base/release.ts'
 import { isVoting, type Descriptor } from '../../shard/descriptor.ts'
-import { hasRule } from '../../migrations/placement-commands.ts'
+import { hasRule } from '../state/version-rules.ts'
 import { INITIAL_RULES, type AccessRules } from '../state/access.ts'
 import type { ProtectedTimestamp } from '../state/protected-timestamps.ts'
 import { DROPPED_KEYSPACES_MAX, type DroppedKeyspace, type Keyspace } from '../state/keyspaces.ts'
 import type { LostShard } from '../state/lost-shards.ts'
 import { ShardMap } from './shard-map.ts'
 import type { NodeRecord } from '../state/nodes.ts'
-import { IMPLIED_SETTINGS, storedSettings } from '../../migrations/placement-settings.ts'
+import { IMPLIED_SETTINGS, storedSettings } from '../state/older-settings.ts'
 import type { Settings } from '../state/settings.ts'
 
 /** The changes in the versions after `since`, up to and including `version`. Serialized as JSON. */

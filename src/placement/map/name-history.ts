@@ -1,5 +1,5 @@
 /** Which keyspaces a name has belonged to. A rename, a drop or a restore can pass a name on. */
-import { hasRule } from '../../migrations/placement-commands.ts'
+import { hasRule } from '../state/version-rules.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
 import type { PartitionRule } from '../../model/token.ts'

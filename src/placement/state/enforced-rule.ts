@@ -1,7 +1,7 @@
 /**
  * Which failure-domain rule (domain-rule.ts) applies to a cluster, given its nodes and settings.
  */
-import { hasRule } from '../../migrations/placement-commands.ts'
+import { hasRule } from './version-rules.ts'
 import { DomainRule } from '../balance/domain-rule.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import type { NodeRecord } from './nodes.ts'

@@ -1,5 +1,5 @@
 /** The target number of voters in the placement group, and the rule for where they may be. */
-import { hasRule } from '../../migrations/placement-commands.ts'
+import { hasRule } from './version-rules.ts'
 import { DomainRule, FAILURE_DOMAIN_LABELS } from '../balance/domain-rule.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { isBeingReplaced, type NodeRecord } from './nodes.ts'

@@ -18,7 +18,7 @@ import {
   type Limits,
   type RecordedCommand,
 } from '../messages/command.ts'
-import { rulesOf } from '../../migrations/shard-entries.ts'
+import { rulesOf } from '../../versions/evaluation-rules.ts'
 import {
   policyNumber,
   policyOfNumber,

@@ -3,7 +3,7 @@
  * of a key.
  */
 import { unreachable } from '../../base/assert.ts'
-import { NEWEST_RULES, type EvaluationRules } from '../../migrations/shard-entries.ts'
+import { NEWEST_RULES, type EvaluationRules } from '../../versions/evaluation-rules.ts'
 import { lastChangeOf } from '../../versions/expiry.ts'
 import { loaded, type AnyVersion } from '../../versions/outline.ts'
 import { isOrdered, valueBytes, valueOrder, valuesEqual } from '../../versions/value-codec.ts'

@@ -13,7 +13,7 @@ import { NEVER, type Key, type KeyspaceId, type Timestamp } from '../../base/ids
 import { partitionOf, type PartitionRule } from '../../model/token.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
-import { NEWEST_RULES, type EvaluationRules } from '../../migrations/shard-entries.ts'
+import { NEWEST_RULES, type EvaluationRules } from '../../versions/evaluation-rules.ts'
 import { lastChangeOf } from '../../versions/expiry.ts'
 import type { AnyVersion } from '../../versions/outline.ts'
 import { isExpired, versionAt, type ShardState } from '../state/shard-state.ts'

@@ -15,7 +15,7 @@ import {
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
-import { upgradeReplicaState } from '../../migrations/replica-state.ts'
+import { upgradeReplicaState } from './older-meta-rows.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import {
   descriptorProblem,

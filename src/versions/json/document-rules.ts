@@ -1,6 +1,6 @@
 /**
  * The rules of a document merge that some evaluation version has changed, as they hold today.
- * migrations/older-documents.ts replaces them for older log entries, so callers get them from
+ * versions/json/older-rules.ts replaces them for older log entries, so callers get them from
  * `documentRulesOf` there.
  */
 import { hasMovedEdit, identify, mergeOrder } from './merge-arrays.ts'

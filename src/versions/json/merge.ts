@@ -17,7 +17,7 @@ import { ABSENT, ID, idOf, mergedArray, mergeTextLists, withoutIds } from './mer
 import { firstName, MemberCursor, takeEqualMembers } from './member-cursor.ts'
 import { addCounters, mergeSets, OVERFLOW } from './merge-rules.ts'
 import { JsonNode, NO_CHILDREN, type Children } from './node.ts'
-import { documentRulesOf } from '../../migrations/older-documents.ts'
+import { documentRulesOf } from './older-rules.ts'
 import { rulesBelow, type PathRule } from './rules.ts'
 import { eachSide, type Sides } from './sides.ts'
 import { arrayText, fromUtf8, memberText, objectText, pointerOf, stringOf } from './text.ts'

@@ -5,7 +5,7 @@
  */
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { Edit, EditResult, ListEdit } from '../edit.ts'
-import type { EvaluationRules } from '../../migrations/shard-entries.ts'
+import type { EvaluationRules } from '../evaluation-rules.ts'
 import type { FieldOrder } from '../json/field-order.ts'
 import type { PathRule } from '../json/rules.ts'
 import type { MergeResult } from '../merge-result.ts'

@@ -44,7 +44,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'skewed-dots-in-old-entries',
       rule: 'an entry below evaluation version 4 keeps its limit on the date of an offline edit',
-      where: 'src/migrations/shard-entries.ts',
+      where: 'src/versions/evaluation-rules.ts',
       find: 'allowsSkewedDots: 4',
       put: 'allowsSkewedDots: 1',
       caughtBy: { tests: ['test/shard/evaluation-rules.test.ts'] },

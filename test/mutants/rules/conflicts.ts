@@ -160,7 +160,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'deletions-respected-in-old-entries',
       rule: 'an entry below evaluation version 8 is evaluated as by release 0.11',
-      where: 'src/migrations/shard-entries.ts',
+      where: 'src/versions/evaluation-rules.ts',
       find: 'respectsDeletions: 8',
       put: 'respectsDeletions: 5',
       caughtBy: { tests: ['test/shard/evaluation-rules.test.ts'] },
@@ -176,7 +176,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'expired-put-deletes-in-old-entries',
       rule: 'an entry below evaluation version 9 is evaluated as by release 0.12',
-      where: 'src/migrations/shard-entries.ts',
+      where: 'src/versions/evaluation-rules.ts',
       find: 'deletesExpiredPuts: 9',
       put: 'deletesExpiredPuts: 8',
       caughtBy: { tests: ['test/shard/evaluation-rules.test.ts'] },
@@ -192,7 +192,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'unseen-writes-spared-in-old-entries',
       rule: 'an entry below evaluation version 10 is evaluated as by release 0.13',
-      where: 'src/migrations/shard-entries.ts',
+      where: 'src/versions/evaluation-rules.ts',
       find: 'sparesUnseenWrites: 10',
       put: 'sparesUnseenWrites: 9',
       caughtBy: { tests: ['test/shard/evaluation-rules.test.ts'] },
@@ -296,7 +296,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'old-entries-merge-anew',
       rule: 'a log entry is merged by the rules of its evaluation version',
-      where: 'src/migrations/shard-entries.ts',
+      where: 'src/versions/evaluation-rules.ts',
       find: 'checksMoves: 4',
       put: 'checksMoves: 1',
       caughtBy: { tests: ['test/shard/evaluation-rules.test.ts'] },

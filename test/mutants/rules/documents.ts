@@ -240,7 +240,7 @@ export const DOCUMENTS_GROUP: MutantGroup = {
     {
       name: 'field-merges-ungated',
       rule: 'an entry of evaluation version 5 keeps the result of its merge',
-      where: 'src/migrations/shard-entries.ts',
+      where: 'src/versions/evaluation-rules.ts',
       find: 'appliesRulesEverywhere: 6',
       put: 'appliesRulesEverywhere: 5',
       caughtBy: { tests: [SHARD] },

@@ -77,7 +77,7 @@ export const SCANS: MutantGroup = {
     {
       name: 'range-partition-in-old-entries',
       rule: 'an entry before evaluation version 3 validates a range against every key with its token',
-      where: 'src/migrations/shard-entries.ts',
+      where: 'src/versions/evaluation-rules.ts',
       find: 'validatesByPartition: 3',
       put: 'validatesByPartition: 2',
       caughtBy: VALIDATION_TESTS,

@@ -12,9 +12,9 @@ import {
   defaultSettingsAt,
   storedSettings,
   upgradedSettings,
-} from '../../../src/migrations/placement-settings.ts'
+} from '../../../src/placement/state/older-settings.ts'
 import type { Settings } from '../../../src/placement/state/settings.ts'
-import { COMMAND_GATES, isKnownTo } from '../../../src/migrations/placement-commands.ts'
+import { COMMAND_GATES, isKnownTo } from '../../../src/placement/state/version-rules.ts'
 import { PlacementMachine } from '../../../src/placement/machine.ts'
 import { registerCommand, send, started, type CommandOf } from '../sample-commands.ts'
 

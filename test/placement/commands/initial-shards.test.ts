@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { versionProblem } from '../../../src/base/features.ts'
 import { nodeId } from '../../../src/base/ids.ts'
-import { COMMAND_GATES } from '../../../src/migrations/placement-commands.ts'
+import { COMMAND_GATES } from '../../../src/placement/state/version-rules.ts'
 import { bootstrapCommand, machineAfter, profile } from '../sample-commands.ts'
 
 const LABELINGS = [

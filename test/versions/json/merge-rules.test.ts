@@ -5,7 +5,7 @@ import { diffDistinct } from '../../../src/versions/distinct-diff.ts'
 import { diffSequences, type Hunk } from '../../../src/versions/sequence-diff.ts'
 import { holds } from '../../properties.ts'
 import { dataIn, doc, merge, type MergeOptions } from './support.ts'
-import { rulesOf } from '../../../src/migrations/shard-entries.ts'
+import { rulesOf } from '../../../src/versions/evaluation-rules.ts'
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 type Data = any

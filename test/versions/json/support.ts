@@ -8,7 +8,7 @@ import { parseRules } from '../../../src/versions/json/rules.ts'
 import { fromUtf8 } from '../../../src/versions/json/text.ts'
 import { mergeValues } from '../../../src/versions/merge.ts'
 import type { JsonValue, Value } from '../../../src/versions/value.ts'
-import { NEWEST_RULES, type EvaluationRules } from '../../../src/migrations/shard-entries.ts'
+import { NEWEST_RULES, type EvaluationRules } from '../../../src/versions/evaluation-rules.ts'
 
 export const doc = (data: unknown): JsonValue => parseJson(documentText(data, () => 'the data'))
 

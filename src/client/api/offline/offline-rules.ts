@@ -1,6 +1,6 @@
 /** Looks up the merge rules and the policy that the cluster will apply to offline edits. */
 import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
-import { NEWEST_RULES } from '../../../migrations/shard-entries.ts'
+import { NEWEST_RULES } from '../../../versions/evaluation-rules.ts'
 import { givenOrder, type OrderedField } from '../../../versions/json/field-order.ts'
 import { NEWER_RULES, parseRules, type PathRule } from '../../../versions/json/rules.ts'
 import type { MergeResult } from '../../../versions/merge-result.ts'

@@ -28,7 +28,7 @@ import {
   type KeyLocator,
 } from '../shared/shard-fragments.ts'
 import { isWrite, resultsOf, type Rows } from './transaction-results.ts'
-import type { EvaluationRules } from '../../../migrations/shard-entries.ts'
+import type { EvaluationRules } from '../../../versions/evaluation-rules.ts'
 
 /** The body of a transaction, in the form that a single shard can execute as one command. */
 export type Transaction = Pick<

@@ -47,7 +47,7 @@ import { currentTimestamp } from '../read/read-timestamp.ts'
 import { locationsIn } from '../shared/former-keyspaces.ts'
 import { checkKeysExist, removesFromLongKey } from '../shared/long-keys.ts'
 import type { TransactOperation } from '../../../shard/messages/command.ts'
-import { rulesOf } from '../../../migrations/shard-entries.ts'
+import { rulesOf } from '../../../versions/evaluation-rules.ts'
 
 export class GatewayTransactions {
   private readonly context: GatewayContext

@@ -19,7 +19,7 @@ import {
 } from '../../../placement/commands/command.ts'
 import { versionRejection } from '../../../placement/commands/cluster-version.ts'
 import { decodeLoggedCommand } from '../../../migrations/formats.ts'
-import { COMMAND_GATES } from '../../../migrations/placement-commands.ts'
+import { COMMAND_GATES } from '../../../placement/state/version-rules.ts'
 import { PlacementMachine } from '../../../placement/machine.ts'
 import type { MapDelta } from '../../../placement/map/cluster-view.ts'
 import type { Descriptor } from '../../../shard/descriptor.ts'

@@ -27,7 +27,7 @@ import { internalCall } from '../../common/calls/calls.ts'
 import type { KvReplica } from './kv-replica.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
-import { rulesOf } from '../../../migrations/shard-entries.ts'
+import { rulesOf } from '../../../versions/evaluation-rules.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import { ownerOf } from '../../../model/receipts.ts'
 

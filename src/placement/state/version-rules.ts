@@ -1,7 +1,7 @@
 /**
  * The commands of the placement group at each cluster version, and the rules by which they are
  * applied. Logs still contain older commands, and a replica that replays one must reach the state
- * that the others have, so a released row never changes. placement-settings.ts has the settings.
+ * that the others have, so a released row never changes. state/older-settings.ts has the settings.
  */
 
 /** For each rule of apply, the cluster version that introduced it. */

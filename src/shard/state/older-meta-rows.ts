@@ -8,9 +8,9 @@
  * | 5 | also a rule for large values |
  * | 3 | also the descriptor's finalized flag, and the fields of a replacement shard |
  */
-import { ByteReader, ByteWriter } from '../base/bytes.ts'
-import { DroppedKeyspaces } from '../shard/state/dropped-keyspaces.ts'
-import { KeyspaceUsage } from '../shard/state/usage.ts'
+import { ByteReader, ByteWriter } from '../../base/bytes.ts'
+import { DroppedKeyspaces } from './dropped-keyspaces.ts'
+import { KeyspaceUsage } from './usage.ts'
 
 const CONVERTED = 7
 

@@ -3,18 +3,12 @@
  * and replaces the functions of document-rules.ts for entries from before that rule. Their results,
  * and the steps that they count, must never change.
  */
-import { byEvaluation } from './shard-entries.ts'
-import { diffSequences, type WorkBudget } from '../versions/sequence-diff.ts'
-import type { ArraySides } from '../versions/json/array-sides.ts'
-import { DOCUMENT_RULES } from '../versions/json/document-rules.ts'
-import {
-  distinct,
-  isPlainId,
-  mergeOrderByDiff,
-  readIds,
-  type Identities,
-} from '../versions/json/merge-arrays.ts'
-import { greaterStringOrNumber } from '../versions/json/merge-rules.ts'
+import { byEvaluation } from '../evaluation-rules.ts'
+import { diffSequences, type WorkBudget } from '../sequence-diff.ts'
+import type { ArraySides } from './array-sides.ts'
+import { DOCUMENT_RULES } from './document-rules.ts'
+import { distinct, isPlainId, mergeOrderByDiff, readIds, type Identities } from './merge-arrays.ts'
+import { greaterStringOrNumber } from './merge-rules.ts'
 
 /** For an entry of the newest evaluation version, these are `DOCUMENT_RULES` unchanged. */
 export const documentRulesOf = byEvaluation(DOCUMENT_RULES, {

@@ -1,5 +1,5 @@
 /** The cluster-wide settings that each cluster version has, and their defaults there. */
-import { DEFAULT_SETTINGS, type Settings } from '../placement/state/settings.ts'
+import { DEFAULT_SETTINGS, type Settings } from './settings.ts'
 
 /** The cluster version that introduced each setting that the first release lacks. */
 const GATES: ReadonlyMap<string, number> = new Map<keyof Settings, number>([
