@@ -48,7 +48,7 @@ for (const [from, to] of moves) {
 }
 execFileSync('git', ['add', '--all', '--', ...moves.keys(), ...moves.values()])
 const code = changed.filter((path) => !path.endsWith('.sh') && !path.startsWith('.ci/'))
-if (code.length > 0) execFileSync('npx', ['prettier', '--write', '--log-level=warn', ...code])
+if (code.length > 0) execFileSync('npx', ['oxfmt', '--no-error-on-unmatched-pattern', ...code])
 for (const path of moves.values()) {
   if (readFileSync(path, 'utf8').includes('import.meta.')) {
     console.log(`${path} locates files relative to itself: check those paths`)

@@ -75,16 +75,19 @@ export class Load {
 
   private issue(dueMs: number): void {
     this.running++
-    this.start((error, attempts = 1) => {
-      const nowMs = performance.now()
-      recordMicros(this.period.latencies, (nowMs - dueMs) * 1000)
-      this.period.attempts += attempts
-      if (this.timer === undefined) {
-        this.failure ??= error
-        if (this.failure === undefined && this.started < this.limit) this.issue(nowMs)
-      } else if (error !== undefined) this.period.errors.push(error)
-      if (--this.running === 0) this.onIdle?.()
-    }, this.started++)
+    this.start(
+      (error, attempts = 1) => {
+        const nowMs = performance.now()
+        recordMicros(this.period.latencies, (nowMs - dueMs) * 1000)
+        this.period.attempts += attempts
+        if (this.timer === undefined) {
+          this.failure ??= error
+          if (this.failure === undefined && this.started < this.limit) this.issue(nowMs)
+        } else if (error !== undefined) this.period.errors.push(error)
+        if (--this.running === 0) this.onIdle?.()
+      },
+      this.started++,
+    )
   }
 }
 

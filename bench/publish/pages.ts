@@ -1,7 +1,8 @@
 /** Writes results between the markers `<!-- NAME start -->` and `<!-- NAME end -->` of a page. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { format, resolveConfig } from 'prettier'
+import { format } from 'oxfmt'
+import style from '../../oxfmt.config.ts'
 import { drawChart, type Chart } from '../../src/cli/kvbench/chart.ts'
 import { table } from '../lib/report.ts'
 
@@ -62,11 +63,10 @@ export class Pages {
     const markdown = paragraphs.join('\n\n')
     console.log(`${markdown}\n`)
     const filepath = PAGE_OF_BLOCK[block]
-    const style = await resolveConfig(join(this.project, filepath))
     const { before, after } = this.cut(block)
     this.save(
       filepath,
-      await format(`${before}\n\n${markdown}\n\n${after}`, { ...style, filepath }),
+      (await format(filepath, `${before}\n\n${markdown}\n\n${after}`, style)).code,
     )
   }
 

@@ -1,5 +1,6 @@
 /** The tables that are generated into pages which are otherwise written by hand. */
-import { format, resolveConfig } from 'prettier'
+import { format } from 'oxfmt'
+import style from '../../oxfmt.config.ts'
 import { MEMORY_MIN_BYTES, partsOf, type MemoryParts } from '../../src/config/memory.ts'
 import { LIMITS } from '../../src/flow/limits.ts'
 
@@ -47,5 +48,5 @@ export async function withTables(path: string, text: string): Promise<string> {
     const lines = [titles!, titles!.map(() => '-'), ...rows].map((row) => `| ${row.join(' | ')} |`)
     page = page.replace(marked, () => `\n\n${lines.join('\n')}\n\n`)
   }
-  return format(page, { ...(await resolveConfig(path)), filepath: path })
+  return (await format(path, page, style)).code
 }

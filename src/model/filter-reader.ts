@@ -82,7 +82,7 @@ export class FilterReader {
       case 'boolean':
         return /^(true|false)$/i.test(text) ? text.toLowerCase() : undefined
       case 'time': {
-        // eslint-disable-next-line no-restricted-globals -- it does not read the clock
+        // oxlint-disable-next-line no-restricted-globals -- it does not read the clock
         const time = new Date(this.nowMs + (offsetMs(unquoted(text)) ?? NaN))
         if (isNaN(time.getTime())) return undefined
         this.hasRelativeTime = true

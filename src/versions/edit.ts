@@ -23,7 +23,9 @@ export type DocumentEdit = (
 }
 
 export type Edit<Lists = ListEdit> =
-  { readonly op: 'increment'; readonly by: bigint } | Lists | DocumentEdit
+  | { readonly op: 'increment'; readonly by: bigint }
+  | Lists
+  | DocumentEdit
 
 const ZERO: Value = { type: 'int', value: 0n }
 const NO_ELEMENTS: Value = { type: 'list', value: [] }

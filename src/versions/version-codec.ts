@@ -48,7 +48,8 @@ const FLAGS_ALL = 15 | FLAGS_OPTIONAL
 
 type OptionalFields = {
   readonly [Name in 'editedSince' | 'recreatedAt' | 'emptySince' | 'pruned' | 'prunedDot']?:
-    Version[Name] | undefined
+    | Version[Name]
+    | undefined
 }
 
 /** Offset of the first byte after the flags and the timestamp. */

@@ -11,7 +11,9 @@ export type TextCall =
   | { readonly f: 'append'; readonly value: string }
 
 export type TextResponse =
-  { readonly f: 'get'; readonly value: string } | { readonly f: 'put' } | { readonly f: 'append' }
+  | { readonly f: 'get'; readonly value: string }
+  | { readonly f: 'put' }
+  | { readonly f: 'append' }
 
 export const textModel: Model<string, TextCall, TextResponse> = {
   initial: '',

@@ -309,11 +309,11 @@ function watch(invariants: Invariants): void {
  * compiled code.
  */
 function wrapReplicas(): void {
-  /* eslint-disable @typescript-eslint/unbound-method -- called with the replica as `this` */
+  /* oxlint-disable typescript/unbound-method -- called with the replica as `this` */
   const kvApply = KvReplica.prototype.apply
   const machineApply = ShardMachine.prototype.apply
   const placementApply = PlacementReplica.prototype.apply
-  /* eslint-enable @typescript-eslint/unbound-method */
+  /* oxlint-enable typescript/unbound-method */
   KvReplica.prototype.apply = function (entry) {
     const rows = kvApply.call(this, entry)
     if (rows === undefined) watching?.applied(this, entry)

@@ -27,7 +27,7 @@ interface Transfer {
   readonly relieves: boolean
 }
 
-// eslint-disable-next-line @typescript-eslint/unbound-method -- called with its object as `this`
+// oxlint-disable-next-line typescript/unbound-method -- called with its object as `this`
 const { executeStep } = MemberChanges.prototype
 
 export class RemedyCounter {

@@ -15,7 +15,9 @@ const RECOVERY_SHAPES = ['catch-up', 'restart'] as const
 const CROWD = 'many across shards'
 
 export type Shape =
-  (typeof OPERATION_SHAPES | typeof RECOVERY_SHAPES)[number] | typeof CROWD | 'one call'
+  | (typeof OPERATION_SHAPES | typeof RECOVERY_SHAPES)[number]
+  | typeof CROWD
+  | 'one call'
 
 export interface Case {
   readonly name: string

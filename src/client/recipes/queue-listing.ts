@@ -128,6 +128,6 @@ export async function backlogOf({ kv, keys }: QueueContext): Promise<Backlog> {
 }
 
 function dateOf(micros: number): Date {
-  // eslint-disable-next-line no-restricted-globals -- it does not read the clock
+  // oxlint-disable-next-line no-restricted-globals -- it does not read the clock
   return new Date(Math.floor(micros / 1000))
 }

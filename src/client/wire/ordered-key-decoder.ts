@@ -5,7 +5,11 @@ import { END, orderedKey, type KeyPart } from './ordered-key.ts'
 
 /** The type of one part, for `decodeOrderedKey`. */
 export type KeyPartType =
-  'string' | 'number' | 'bigint' | 'date' | { readonly tag: 'string' | 'number' | 'bigint' }
+  | 'string'
+  | 'number'
+  | 'bigint'
+  | 'date'
+  | { readonly tag: 'string' | 'number' | 'bigint' }
 
 /** What `decodeOrderedKey` returns for a part of this type. */
 export type KeyPartOf<Type> = Type extends { readonly tag: infer Tag }
@@ -54,7 +58,7 @@ export function decodeOrderedKey<const Types extends readonly KeyPartType[]>(
 }
 
 function readerOf(type: unknown): Reader {
-  // eslint-disable-next-line no-restricted-globals -- it does not read the clock
+  // oxlint-disable-next-line no-restricted-globals -- it does not read the clock
   if (type === 'date') return (text) => new Date(text)
   const tag = SCALARS.get((type as { tag?: unknown } | null | undefined)?.tag)
   const reader = tag

@@ -10,7 +10,11 @@ import { dateOf, isDateInput, type DateInput } from './times.ts'
  * same first tag are in one partition.
  */
 export type KeyPart =
-  string | number | bigint | DateInput | { readonly tag: string | number | bigint }
+  | string
+  | number
+  | bigint
+  | DateInput
+  | { readonly tag: string | number | bigint }
 
 /** Ends every part. It sorts below everything that a part can contain, so `a` precedes `ab`. */
 export const END = '#'

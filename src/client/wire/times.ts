@@ -41,7 +41,7 @@ export function microsOf(time: DateInput): number {
 /** The `Date` of the millisecond that contains the time. */
 export function dateOf(time: DateInput): Date {
   if (types.isDate(time)) return time
-  // eslint-disable-next-line no-restricted-globals -- it does not read the clock
+  // oxlint-disable-next-line no-restricted-globals -- it does not read the clock
   return new Date(floorOf(time.epochNanoseconds, UNIT_NS.milliseconds))
 }
 

@@ -117,7 +117,12 @@ export const RING_TOKENS = 2 ** 32
 
 /** `leaderless` ends with an election. `unavailable` = too few voters are up to hold one. */
 export type ShardState =
-  'healthy' | 'moving' | 'under-replicated' | 'unknown' | 'leaderless' | 'unavailable'
+  | 'healthy'
+  | 'moving'
+  | 'under-replicated'
+  | 'unknown'
+  | 'leaderless'
+  | 'unavailable'
 
 export interface Replica {
   readonly node: number

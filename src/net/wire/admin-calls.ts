@@ -20,7 +20,14 @@ export type AdminResponse<Name extends AdminMethod> = (typeof Admin)[Name]['resp
  * - `by-request`: src/server/gateway/access/admin-permissions.ts has a check of the request.
  */
 type Permission =
-  'observe' | 'operate' | 'security' | 'backup' | 'restore' | 'none' | 'login' | 'by-request'
+  | 'observe'
+  | 'operate'
+  | 'security'
+  | 'backup'
+  | 'restore'
+  | 'none'
+  | 'login'
+  | 'by-request'
 
 /** `sampled` = once a minute, because a backup or restore repeats the call. */
 type Auditing = 'never' | 'always' | 'sampled'

@@ -36,7 +36,8 @@ export type OperatorAction =
 
 /** An action as requested: a split's right-hand shard has no id yet. */
 export type OperatorRequest =
-  Exclude<OperatorAction, { kind: 'split' }> | { readonly kind: 'split'; readonly token: number }
+  | Exclude<OperatorAction, { kind: 'split' }>
+  | { readonly kind: 'split'; readonly token: number }
 
 export type OperatorStep =
   /** The new replica joins as a learner. */

@@ -100,19 +100,7 @@ export class ComposedNode implements Subsystems {
     })
     const { self, cluster, transport, ticker, load, pacer } = this
     const threads = new EngineThreads(this.work, environment.threads ?? THREADS)
-    const { resources } = environment
-    this.scanCache = new ScanCache({
-      limits: environment.scanCacheLimits ?? scanCacheLimitsOf(config.memory),
-      openFile: environment.openScratchFile,
-      disk: () => ({
-        freeBytes: resources().diskFreeBytes,
-        reserveBytes: diskReserveOf({ config, resources }),
-      }),
-      newSchedule: () => threads.cacheReads(),
-      listed: meters.scanCacheRows,
-      clock,
-      log: environment.log,
-    })
+    this.scanCache = scanCacheOf(config, environment, threads, meters)
     const rawEngine = this.scanCache.observe(environment.engine)
     const keyIndex = new KeyIndex(rawEngine, (id) => cluster.rules(id)?.partition)
     const context: NodeContext = {
@@ -263,6 +251,26 @@ export class ComposedNode implements Subsystems {
     this.peers.announcements.setLeading(shard, isServing ? leader.term : 0)
     if (isServing) this.membership.statusReporter.expedite()
   }
+}
+
+function scanCacheOf(
+  config: NodeConfig,
+  { scanCacheLimits, openScratchFile, resources, clock, log }: NodeEnvironment,
+  threads: EngineThreads,
+  meters: Meters,
+): ScanCache {
+  return new ScanCache({
+    limits: scanCacheLimits ?? scanCacheLimitsOf(config.memory),
+    openFile: openScratchFile,
+    disk: () => ({
+      freeBytes: resources().diskFreeBytes,
+      reserveBytes: diskReserveOf({ config, resources }),
+    }),
+    newSchedule: () => threads.cacheReads(),
+    listed: meters.scanCacheRows,
+    clock,
+    log,
+  })
 }
 
 /** The node's views of its engine, which share one thread pool and one pacer. */

@@ -101,7 +101,8 @@ export type Compare =
     }
 
 export type TransactOperation =
-  WriteOperation | { readonly op: 'get'; readonly keyspace: KeyspaceId; readonly key: Key }
+  | WriteOperation
+  | { readonly op: 'get'; readonly keyspace: KeyspaceId; readonly key: Key }
 
 export type OperationOf<Op extends TransactOperation['op']> = TransactOperation & {
   readonly op: Op

@@ -87,8 +87,8 @@ export interface OrderedRead {
    */
   readonly mayWalk?: boolean | undefined
   /**
-   * For a query with `mayWalk` and one token: the reply may give the number of rows in place of them.
-   * For a scan: its rows may have nothing but their keys.
+   * For a query with `mayWalk` and one token: the reply may give the number of rows in place of
+   * them. For a scan: its rows may have nothing but their keys.
    */
   readonly isCount?: boolean | undefined
 }

@@ -1,22 +1,12 @@
 /** How a page lists the rows of an index: from the engine, or through the node's scan cache. */
 import { reachedEnd, type Row, type ScanRange } from '../../storage/engine.ts'
 import { decodeIndexRow, type IndexRow } from '../rows/index-rows.ts'
-import type { EngineReads } from './page-rows.ts'
-
-/** The cache keeps heads of up to this many bytes. */
-export const CACHED_HEAD_BYTES_MAX = 2048
+import type { EngineReads, ListedRow } from './page-rows.ts'
 
 export interface IndexRange extends ScanRange {
   readonly reverse: boolean
   readonly limit: number
   readonly maxBytes: number
-}
-
-export interface ListedRow extends IndexRow {
-  /** The packed head in the row's segment, if the cache has it. It needs this row. */
-  readonly head?: string | undefined
-  /** Present if the cache wants the head. A page that fetches the head row leaves it here. */
-  fetched?: Buffer | undefined
 }
 
 export interface IndexListing {

@@ -16,7 +16,7 @@ import type { ShardState } from '../state/shard-state.ts'
 import { firstOverlapping, intersectRanges } from '../token-ranges.ts'
 import { isListedSince } from './change-lists.ts'
 import { freezeHeads } from './dirty-heads.ts'
-import type { IndexCache, ListedRow, ListIndex } from './index-listing.ts'
+import type { IndexCache, ListIndex } from './index-listing.ts'
 import {
   GROWTH,
   overlay,
@@ -27,6 +27,7 @@ import {
   type Candidate,
   type EngineReads,
   type HeadSource,
+  type ListedRow,
   type ScanHead,
 } from './page-rows.ts'
 import type { ReadLocked, ReadTooOld } from './reads.ts'

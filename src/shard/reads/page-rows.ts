@@ -13,19 +13,19 @@ import { isSimple, timestampOf, unpackVersion } from '../../versions/packed-vers
 import type { Version } from '../../versions/version.ts'
 import type { ReadRow } from '../messages/request.ts'
 import { type HistoryVersion } from '../rows/history-rows.ts'
+import type { IndexRow } from '../rows/index-rows.ts'
 import { headKey } from '../rows/keys.ts'
 import { hasOutline, lacksOutline } from '../rows/large-rows.ts'
 import { decodeHeadOrOutline } from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
 import { versionAt, type ShardState } from '../state/shard-state.ts'
-import { CACHED_HEAD_BYTES_MAX, type ListedRow } from './index-listing.ts'
 import { lookedUp, lookupRange, needsLookup } from './past-lookup.ts'
 import { keyRowOf, readRowOf } from './read-rows.ts'
 import { pastVersionAt } from './reads.ts'
 
 /**
- * Ranges to iterate, a read of the scan cache to wait for, or keys to get. Keys beyond `maxBytes` of
- * values may be left out.
+ * Ranges to iterate, a read of the scan cache to wait for, or keys to get. Keys beyond `maxBytes`
+ * of values may be left out.
  */
 export type EngineRequest =
   | readonly ScanRange[]
@@ -53,6 +53,13 @@ export interface HeadSource {
   readonly bytes: number
   /** The key's current head, if it is small and in the head cache. */
   readonly cachedHead: (key: Key) => string | undefined
+}
+
+export interface ListedRow extends IndexRow {
+  /** The packed head in the row's segment, if the scan cache has it. It needs this row. */
+  readonly head?: string | undefined
+  /** Present if the scan cache wants the head. A page that fetches the head row leaves it here. */
+  fetched?: Buffer | undefined
 }
 
 /** A key that may have a head. */
@@ -88,6 +95,8 @@ export const SLACK_BYTES = 1 << 18
 export const GROWTH = 4
 /** Estimated bytes of a row in a response, excluding key and value. */
 const ROW_BYTES = 64
+/** The scan cache keeps heads of up to this many bytes. */
+const CACHED_HEAD_BYTES_MAX = 2048
 /** Work budget of a page, in history lookups. Each one opens an iterator. */
 const LOOKUPS = 1000
 /** Maximum lookups in flight. Each may return a value of any size, which is unknown beforehand. */

@@ -49,13 +49,7 @@ import { resolvedOf } from './changes.ts'
 import { CountedMatches } from './counted-matches.ts'
 import { FirstMatches } from './first-matches.ts'
 import { raceWithWalk, walkHeads } from './head-walk.ts'
-import {
-  NO_CACHE,
-  type IndexCache,
-  type IsHeadOf,
-  type ListedRow,
-  type ListIndex,
-} from './index-listing.ts'
+import { NO_CACHE, type IndexCache, type IsHeadOf, type ListIndex } from './index-listing.ts'
 import type { KnownPositions } from './known-positions.ts'
 import {
   freezeShard,
@@ -66,7 +60,13 @@ import {
   type Listed,
   type OrderedPage,
 } from './ordered-scan.ts'
-import { PageRows, type Candidate, type EngineReads, type ScanHead } from './page-rows.ts'
+import {
+  PageRows,
+  type Candidate,
+  type EngineReads,
+  type ListedRow,
+  type ScanHead,
+} from './page-rows.ts'
 
 /** Without its index, a collection is walked if a node has at most this many keys and bytes. */
 const WALK = { limit: 2000, maxBytes: 8 << 20 }

@@ -45,7 +45,10 @@ import type { ReadElsewhere, ReadLocked, ReadTooOld } from './reads.ts'
 export type ScanRead = Extract<Read, { kind: 'scan' }>
 export type ScanPage = Extract<ReadReply, { kind: 'page' }>
 export type ScanPlanResult =
-  { readonly kind: 'plan'; readonly plan: ScanPlan } | ReadLocked | ReadTooOld | ReadElsewhere
+  | { readonly kind: 'plan'; readonly plan: ScanPlan }
+  | ReadLocked
+  | ReadTooOld
+  | ReadElsewhere
 
 /** Engine rows that the first read of a page takes beyond the row limit. */
 const SLACK_ROWS = 32

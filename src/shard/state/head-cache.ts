@@ -73,7 +73,8 @@ export class HeadCache {
    * The entries of the most recently used keyspace, because consecutive lookups usually share one.
    */
   private recent:
-    { readonly keyspace: KeyspaceId; readonly entries: Map<Key, HeadEntry> } | undefined
+    | { readonly keyspace: KeyspaceId; readonly entries: Map<Key, HeadEntry> }
+    | undefined
   /**
    * Entries whose newest state is not yet in a write batch. Only these can have pending superseded
    * versions.

@@ -1,4 +1,4 @@
-/** Scan caches that are tiny and have a faulty file, and whose pages are compared with the engine's. */
+/** Tiny scan caches with a faulty file, whose pages are compared with the engine's. */
 import assert from 'node:assert/strict'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import type { ScanCacheLimits } from '../../../src/config/memory.ts'
@@ -47,7 +47,7 @@ export class ScanCacheCheck {
   watch(cache: ScanCache): void {
     const open = cache.open.bind(cache)
     const isEager = this.random.float() < 0.8
-    const counted = (): void => void this.pages++
+    const counted = (): number => this.pages++
     cache.open = (keyspace) => {
       const index = open(keyspace)
       if (index === undefined) return undefined

@@ -5,7 +5,7 @@ import { isLeaseLost, Lock, WorkQueue, type Transaction } from '../../../src/cli
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
-/* eslint-disable @typescript-eslint/no-misused-promises -- the subject of these tests */
+/* oxlint-disable typescript/no-misused-promises -- the subject of these tests */
 
 const NOT_AWAITED = { code: 'INVALID_ARGUMENT', message: /returned before one of its reads/ }
 

@@ -23,7 +23,14 @@ import { SortedRows } from './sorted-rows.ts'
 import type { WriteBatch } from '../../../src/storage/write-batch.ts'
 
 type EngineOperation =
-  'get' | 'iterate' | 'write' | 'flush' | 'sync' | 'size' | 'compact' | 'property'
+  | 'get'
+  | 'iterate'
+  | 'write'
+  | 'flush'
+  | 'sync'
+  | 'size'
+  | 'compact'
+  | 'property'
 
 /** Hooks by which a simulator delays or fails the engine's calls. All are optional. */
 export interface MemoryEngineHooks {

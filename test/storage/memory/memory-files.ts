@@ -22,7 +22,15 @@ import {
 import { Inode } from './memory-inode.ts'
 
 export type DiskOperation =
-  'open' | 'write' | 'read' | 'fill' | 'sync' | 'rename' | 'unlink' | 'sync-directory' | 'metadata'
+  | 'open'
+  | 'write'
+  | 'read'
+  | 'fill'
+  | 'sync'
+  | 'rename'
+  | 'unlink'
+  | 'sync-directory'
+  | 'metadata'
 
 /** Hooks by which a simulator delays or fails disk operations. All are optional. */
 export interface DiskHooks {

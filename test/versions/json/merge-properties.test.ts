@@ -6,7 +6,7 @@ import { isCanonical } from '../../../src/versions/json/canonicalize.ts'
 import { holds } from '../../properties.ts'
 import { aName, dataIn, doc, merge, someData } from './support.ts'
 
-// eslint-disable-next-line @typescript-eslint/no-explicit-any
+// oxlint-disable-next-line typescript/no-explicit-any
 type Data = any
 const isObject = (data: Data) => typeof data === 'object' && data !== null && !Array.isArray(data)
 const memberOf = (data: Data, name: string) =>

@@ -7,7 +7,7 @@ import { holds } from '../../properties.ts'
 import { dataIn, doc, merge, type MergeOptions } from './support.ts'
 import { rulesOf } from '../../../src/versions/evaluation-rules.ts'
 
-// eslint-disable-next-line @typescript-eslint/no-explicit-any
+// oxlint-disable-next-line typescript/no-explicit-any
 type Data = any
 const CONFLICT = 'OVERLAPPING_EDITS'
 const _ = undefined

@@ -12,7 +12,7 @@ import { NEWEST_RULES, type EvaluationRules } from '../../../src/versions/evalua
 
 export const doc = (data: unknown): JsonValue => parseJson(documentText(data, () => 'the data'))
 
-// eslint-disable-next-line @typescript-eslint/no-explicit-any
+// oxlint-disable-next-line typescript/no-explicit-any
 export const dataIn = (value: Value | undefined): any => dataOf(fromUtf8(value!.value as string))
 
 /** Few names and values, so that independent edits often meet. */

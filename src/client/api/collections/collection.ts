@@ -257,7 +257,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     options: WithFilterOf<QueryOptions & TransactionOption, T, Indexes[Index]> = {},
   ): Promise<CollectionPage<T>> {
     return this.select(options, async (client, own) => {
-      // eslint-disable-next-line prefer-rest-params -- the signature must not offer this argument
+      // oxlint-disable-next-line prefer-rest-params -- the signature must not offer this argument
       refuseLateOptions(arguments[2])
       const page = await client.query<T>(this.name, index, own)
       // Rows show for themselves whether they have the handle's prefix.

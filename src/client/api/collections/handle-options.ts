@@ -27,7 +27,8 @@ export type Outside<Options> = WithoutKeyspace<Options> & { readonly tx?: undefi
 
 /** The options of a call in a transaction, or outside one. */
 export type OptionallyInTransaction<Options, Step = Options, Refused extends string = never> =
-  InTransaction<Step, Refused> | Outside<Options>
+  | InTransaction<Step, Refused>
+  | Outside<Options>
 
 /** The option of a query, count or list that makes it a step of a transaction. */
 export interface TransactionOption {

@@ -124,7 +124,8 @@ export interface OfflineCommitOptions<V = AnyValue> extends CallOptions {
    * timeout, and it holds up no other call. Default: every answer is `later`.
    */
   readonly resolve?:
-    ((conflict: OfflineConflict<V>) => OfflineAnswer | PromiseLike<OfflineAnswer>) | undefined
+    | ((conflict: OfflineConflict<V>) => OfflineAnswer | PromiseLike<OfflineAnswer>)
+    | undefined
   /** Commit only the edits of these keys. Default: those of all keys, in every keyspace. */
   readonly keys?: OfflineKeys | undefined
   /** The keyspace of `keys`. Default: the session's keyspace. */
@@ -405,7 +406,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * Like `get`, but returns the root of the value, which must be a document.
    * @throws `TYPE_MISMATCH` if the value has another type.
    */
-  // eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- as in the client
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- as in the client
   getJson<Root = JsonData>(key: KeyInput, options: KeyspaceOption = {}): Root | undefined {
     const value = this.get(key, options)
     return value === undefined ? undefined : (expectJson(keyText(toKey(key)), value) as Root)

@@ -148,7 +148,14 @@ export interface IncrementOptions extends WriteOptions {
  * - `key:NAME`: arrays of objects that the member NAME identifies, in place of `id`.
  */
 export type MergeRule =
-  'counter' | 'max' | 'lww' | 'atomic' | 'set' | 'list' | 'position' | `key:${string}`
+  | 'counter'
+  | 'max'
+  | 'lww'
+  | 'atomic'
+  | 'set'
+  | 'list'
+  | 'position'
+  | `key:${string}`
 
 /**
  * Merge rules by JSON Pointer, at most 32. In a pointer, `*` matches any member or element. The

@@ -13,7 +13,8 @@ import { KnownKeys } from '../options/known-keys.ts'
 
 /** A key to reserve, in the client's keyspace unless it names another. */
 export type LockedKey =
-  KeyInput | { readonly key: KeyInput; readonly keyspace?: string | undefined }
+  | KeyInput
+  | { readonly key: KeyInput; readonly keyspace?: string | undefined }
 
 export interface KeyName {
   readonly keyspace: string

@@ -31,7 +31,8 @@ export interface CallRejection {
 }
 
 export type CommandOutcome =
-  { readonly kind: 'reply'; readonly reply: CommandReply } | CallRejection
+  | { readonly kind: 'reply'; readonly reply: CommandReply }
+  | CallRejection
 export type ReadOutcome = { readonly kind: 'read'; readonly reply: ReadReply } | CallRejection
 
 /** A command submitted to the local leader. */

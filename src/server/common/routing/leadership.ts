@@ -11,7 +11,8 @@ import type { ShardRouter } from './shard-router.ts'
  * knows no leader. `unknown`: this node has too little information.
  */
 export type Leadership =
-  { readonly kind: 'led'; readonly by: NodeId } | { readonly kind: 'none' | 'unknown' }
+  | { readonly kind: 'led'; readonly by: NodeId }
+  | { readonly kind: 'none' | 'unknown' }
 
 export interface LeadershipOptions {
   readonly self: NodeId

@@ -1,7 +1,7 @@
 /** The rows of a block, and their encoding in the file. It never outlives the process. */
 import { ByteReader, ByteWriter } from '../../../base/bytes.ts'
 import type { Key, KeyspaceId, Segment, Timestamp, Token } from '../../../base/ids.ts'
-import type { ListedRow } from '../../../shard/reads/index-listing.ts'
+import type { ListedRow } from '../../../shard/reads/page-rows.ts'
 import { decodeIndexRow } from '../../../shard/rows/index-rows.ts'
 import type { Row } from '../../../storage/engine.ts'
 import { hashOfKey } from './write-marks.ts'

@@ -150,7 +150,7 @@ export class ScanCache {
     evict()
   }
 
-  /** Pages that have started keep the old contents, which lack only writes after their snapshots. */
+  /** Running pages keep the old contents, which lack only writes after their snapshots. */
   private empty(): void {
     const { contents, closed } = this
     this.contents = undefined

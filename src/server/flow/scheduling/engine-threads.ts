@@ -199,8 +199,8 @@ export class EngineThreads {
       snapshot() {
         const frozen = engine.snapshot()
         const calls = new ScheduledCalls(threads)
-        const { get, multiGet, iterate } = calls.readerOf(frozen)
-        return { get, multiGet, iterate, close: () => calls.idle().then(() => frozen.close()) }
+        const close = (): Promise<void> => calls.idle().then(() => frozen.close())
+        return Object.assign(calls.readerOf(frozen), { close })
       },
     }
   }

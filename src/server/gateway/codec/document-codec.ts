@@ -37,7 +37,8 @@ const PATCH_SPARE_BYTES = 64 * 1024
 
 /** A part of a request that has JSON text. */
 export type DocumentSource =
-  { readonly value: wire.Value.$Properties } | { readonly patch: wire.PatchRequest.$Properties }
+  | { readonly value: wire.Value.$Properties }
+  | { readonly patch: wire.PatchRequest.$Properties }
 
 /** The results of `parseAhead`, by the message that has the text. */
 const parsedAhead = new WeakMap<object, { parsed: unknown } | { error: unknown }>()

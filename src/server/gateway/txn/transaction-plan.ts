@@ -65,7 +65,10 @@ export interface ValidationPlan {
 }
 
 export type TransactionPlan =
-  OneShardPlan | MultiShardPlan | ValidationPlan | { readonly kind: 'resolve' | 'read-first' }
+  | OneShardPlan
+  | MultiShardPlan
+  | ValidationPlan
+  | { readonly kind: 'resolve' | 'read-first' }
 
 /** The result of the read phase: the latest rows needed to choose the branch. */
 export interface ReadPhaseResult {

@@ -35,9 +35,17 @@ export interface ApiRequest<Query> {
 }
 
 export type RequestHeader =
-  'if-match' | 'if-none-match' | 'ringkv-operation' | 'ringkv-low-water' | 'last-event-id'
+  | 'if-match'
+  | 'if-none-match'
+  | 'ringkv-operation'
+  | 'ringkv-low-water'
+  | 'last-event-id'
 export type ResponseHeader =
-  'etag' | 'ringkv-context' | 'ringkv-timestamp' | 'ringkv-expiry' | 'ringkv-operation'
+  | 'etag'
+  | 'ringkv-context'
+  | 'ringkv-timestamp'
+  | 'ringkv-expiry'
+  | 'ringkv-operation'
 
 /** Schemas by media type. In a request, the empty type accepts a body without one. */
 export type Content = Readonly<Record<string, z.ZodType>>

@@ -75,7 +75,8 @@ export class MemberChanges {
    * caught-up polls.
    */
   private lastPoll:
-    { readonly id: ReplicaId; readonly end: number; readonly caughtUpPolls: number } | undefined
+    | { readonly id: ReplicaId; readonly end: number; readonly caughtUpPolls: number }
+    | undefined
 
   constructor(group: ReconfigurableGroup) {
     this.group = group

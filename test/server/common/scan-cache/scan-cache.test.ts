@@ -36,7 +36,7 @@ class Rig {
         const file = wrap(await openScratchFile(this.files, '/data'))
         const close = file.close.bind(file)
         this.openFiles++
-        return Object.assign(file, { close: () => close().then(() => void this.openFiles--) })
+        return Object.assign(file, { close: () => close().finally(() => this.openFiles--) })
       },
       disk: () => this.disk,
       newSchedule: () => (read) => read(),
@@ -88,7 +88,7 @@ class Rig {
     limit = 99,
   } = {}) {
     const [snapshot, index] = [this.engine.snapshot(), this.cache.open(keyspace)]
-    const positionOf = ({ fields, key }) => (byFields ? fields : '') + key
+    const positionOf = ({ fields, key }) => `${byFields ? fields : ''}${key}`
     const all = [...this.model.values()]
       .filter((row) => row.keyspace === keyspace && positionOf(row) >= start)
       .filter((row) => positionOf(row) < end)
@@ -151,7 +151,7 @@ async function interleave(seed) {
       )
     } else if (running.size < 3) {
       const byFields = random.float() < 0.5
-      const bound = () => (byFields ? pick(['a', 'b']) : '') + pick(KEYS)
+      const bound = () => `${byFields ? pick(['a', 'b']) : ''}${pick(KEYS)}`
       const [start, end] = [pick(['', bound()]), pick(['z', bound()])]
       const order = { reverse: random.float() < 0.3, limit: pick([1, 4, 12]) }
       running.add(rig.start({ keyspace: pick(KEYSPACES), byFields, start, end, ...order }))

@@ -27,7 +27,11 @@ import { REQUESTS, specOf } from '../../../../src/server/gateway/access/request-
 
 type Body = Omit<wire.Request.$Properties, 'id'>
 type Needed =
-  ClusterPermission | `observe or ${ClusterPermission}` | 'admin' | 'several' | 'nothing'
+  | ClusterPermission
+  | `observe or ${ClusterPermission}`
+  | 'admin'
+  | 'several'
+  | 'nothing'
 type Needs = readonly KeyPermission[]
 
 const PROTO = join(import.meta.dirname, '../../../../proto/ringkv/v1')
