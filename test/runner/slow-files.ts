@@ -9,6 +9,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/backup/large-values.test.ts',
   'test/backup/model.test.ts',
   'test/backup/restorable.test.ts',
+  'test/base/fast-api-calls.test.ts',
   'test/bench/publish.test.ts',
   'test/checkers/conformance.test.ts',
   'test/checkers/linearizability.test.ts',

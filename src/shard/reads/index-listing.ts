@@ -11,7 +11,7 @@ export interface IndexRange extends ScanRange {
 
 export interface IndexListing {
   /** The first rows of the range, in the order of the read. */
-  readonly rows: ListedRow[]
+  readonly rows: readonly ListedRow[]
   /** Whether more rows may follow. If so, there is at least one. */
   readonly hasMore: boolean
 }

@@ -144,7 +144,10 @@ interface IndexPart {
   /** The start of the positions that follow this one. */
   readonly after: (position: Key) => string
   /** @param hasMore whether more rows may follow these */
-  readonly candidatesOf: (rows: ListedRow[], hasMore: boolean) => Listed | EngineReads<Listed>
+  readonly candidatesOf: (
+    rows: readonly ListedRow[],
+    hasMore: boolean,
+  ) => Listed | EngineReads<Listed>
 }
 
 /** What one read of an index has found. */

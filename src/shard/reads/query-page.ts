@@ -282,7 +282,7 @@ export class QueryPlan {
         end: filter.rowEnd,
         boundsOf: (start, end) => table.between(read.keyspace, start, end),
         after: successorOf,
-        candidatesOf: (rows, hasMore) => this.candidatesOf(owners, rows, hasMore),
+        candidatesOf: (rows, hasMore) => this.candidatesOf(owners, [...rows], hasMore),
       })
     return yield* cache.page(pageFrom, isHeadOf)
   }

@@ -117,7 +117,8 @@ function sortedRange(query: IndexQuery, layout: IndexLayout): Range {
   const bytesMax = sortedBytesOf(query.types?.[field])
   return fieldRange(query, bytesMax, ({ value, inclusive }) => {
     // Values on both sides of a bound may share its first bytes.
-    return { value: layout.sorted(value, field), inclusive: inclusive || value.length >= bytesMax }
+    const sorted = layout.sorted(value, field)
+    return { value: sorted, inclusive: inclusive || sorted.length >= bytesMax }
   })
 }
 

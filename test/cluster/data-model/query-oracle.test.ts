@@ -186,7 +186,11 @@ describe('queries and counts equal those of SQLite', () => {
 
   // The build indexes one half of the documents, and their writes the other.
   before(async () => {
-    data = await OrderedData.started({ nodes: 4, settings: { initialShards: 4 } })
+    data = await OrderedData.started({
+      nodes: 4,
+      settings: { initialShards: 4 },
+      checksScanCache: true,
+    })
     oracle = new SqliteOracle()
     values = await sampleValues(oracle)
     for (const [at, document] of (await fc.sample(documentsOf(values), DOCUMENTS)).entries()) {
@@ -221,7 +225,13 @@ describe('queries and counts equal those of SQLite', () => {
         const writeAll = (tx?: Transaction) =>
           Promise.all([...new Map(changes)].map((each) => write(...each, tx)))
         const ways = {
-          alone: () => writeAll().then(() => compare(index, reading)),
+          alone: async () => {
+            await writeAll()
+            // These fill the scan caches from one end, and then use them from the other.
+            await compare(index, { ...reading, pageCount: 7 })
+            await compare(index, { ...reading, reverse: !reading.reverse })
+            return compare(index, reading)
+          },
           strict: () =>
             data.kv.transact(async (tx) => {
               await writeAll(tx)

@@ -18,6 +18,7 @@ import { gathersLeaders } from '../../../src/placement/state/replica-sets.ts'
 import { changeSettings } from '../../../src/server/services/admin/settings.ts'
 import type { KvReplica } from '../../../src/server/store/replica/kv-replica.ts'
 import type { Descriptor } from '../../../src/shard/descriptor.ts'
+import { ScanCacheCheck } from './checked-scan-cache.ts'
 import { RigClient } from './rig-client.ts'
 import { CPU_CAPACITY } from './rig-cpu.ts'
 import { RigNetwork } from './rig-network.ts'
@@ -42,6 +43,8 @@ export interface RigOptions {
   readonly cpuCapacity?: number
   /** Whether `started` calls `spreadLeaders`, for a test that needs leaders on several nodes. */
   readonly spreadLeaders?: boolean
+  /** Whether the initial members have a `ScanCacheCheck`. */
+  readonly checksScanCache?: boolean
 }
 
 export class RigCluster {
@@ -68,6 +71,7 @@ export class RigCluster {
       const config = configOf(id, members, own)
       const node = this.newNode(config)
       node.release = release
+      if (options.checksScanCache) node.scanCacheCheck = new ScanCacheCheck(this.random.fork())
       return node
     })
   }

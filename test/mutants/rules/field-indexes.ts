@@ -105,7 +105,7 @@ export const FIELD_INDEXES: MutantGroup = {
       name: 'truncated-bound-excludes',
       rule: 'the range of an exclusive bound has the rows that share its first bytes',
       where: 'src/versions/indexes/index-query.ts',
-      find: 'inclusive || value.length >= bytesMax',
+      find: 'inclusive || sorted.length >= bytesMax',
       put: 'inclusive',
       caughtBy: VALUES,
     },

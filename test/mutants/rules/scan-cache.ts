@@ -97,6 +97,22 @@ export const SCAN_CACHE: MutantGroup = {
       caughtBy: READS,
     },
     {
+      name: 'query-removes-rows-from-block',
+      rule: 'a page does not change the listing that the cache stores',
+      where: 'src/shard/reads/query-page.ts',
+      find: 'owners, [...rows], hasMore',
+      put: 'owners, rows, hasMore',
+      caughtBy: READS,
+    },
+    {
+      name: 'short-bound-becomes-inclusive',
+      rule: 'a range of positions is exact unless the encoding of a bound is truncated',
+      where: 'src/versions/indexes/index-query.ts',
+      find: 'sorted.length >= bytesMax',
+      put: 'value.length >= bytesMax',
+      caughtBy: READS,
+    },
+    {
       name: 'count-includes-later-key',
       rule: 'a count takes a key from its head alone only if that is not above the snapshot',
       where: 'src/shard/reads/page-rows.ts',

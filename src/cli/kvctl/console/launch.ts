@@ -1,5 +1,6 @@
 /** Connects the web console to a cluster, and to kvctl's diagnoses and advice. */
 import { hasCode } from '../../../base/errors.ts'
+import { disableFastApiCalls } from '../../../base/fast-api-calls.ts'
 import type { Hints } from '../../../base/hints.ts'
 import { printable } from '../../../base/printable.ts'
 import { AdminClient, type AdminOptions } from '../../../client/api/admin/admin-client.ts'
@@ -37,6 +38,7 @@ export async function launchConsole(options: ConsoleOptions): Promise<ConsoleSer
   const { endpoints, adminOptions, port, hints, tour = () => [] } = options
   // Reports unusable TLS files now, and not in the browser.
   credentialsProvider(adminOptions.tls)
+  disableFastApiCalls()
   const admin = new AdminClient(endpoints, adminOptions)
   let connecting: Promise<RingKvClient> | undefined
   const source: Source = {

@@ -68,7 +68,9 @@ export class ScanCache {
   get memoryBytes(): number {
     const { contents, options } = this
     if (contents === undefined) return 0
-    return contents.blocks.memoryBytes + options.limits.memoryBytes * (1 - SHARES.blocks)
+    return (
+      contents.blocks.memoryBytes + Math.floor(options.limits.memoryBytes * (1 - SHARES.blocks))
+    )
   }
 
   /** The engine through which all writes must go. The cache learns of each before its writer. */

@@ -59,7 +59,7 @@ export function decodePut(
   if (collections !== undefined) put = withStoredRules(put, collections)
   if (request.editTimes) put = { ...put, editTimes: decodeEditTimes(put, request.editTimes) }
   if ((request.examinedAt || request.keepExpiry) && !put.offline)
-    throw invalid('only an offline write can have examined_at or keep_expiry')
+    throw invalid('only a write of an offline session can have examined_at or keep_expiry')
   if (request.examinedAt) put = { ...put, examinedAt: request.examinedAt }
   if (request.keepExpiry) put = { ...put, keepExpiry: true }
   const problem = expiryProblem(put.expiry)

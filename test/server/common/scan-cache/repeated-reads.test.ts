@@ -98,6 +98,43 @@ describe('repeated reads on three nodes', () => {
         assert.deepEqual(await query({ equals: [state] }), rig.expected('byState', state))
   })
 
+  it('exclude a bound whose JSON text is longer than its encoding', async () => {
+    const bound = `m${'"'.repeat(200)}`
+    await rig.put([KEYS[0]], () => ({ state: bound, rank: 0 }))
+    await rig.written()
+    for (let i = 0; i < 3; i++) {
+      assert.deepEqual(await query({ gt: bound }), rig.expected('byState', 'open'))
+      assert.deepEqual(await query({ lt: bound }), rig.expected('byState', 'done'))
+    }
+  })
+
+  it('keep the truncated rows at which shorter pages have ended', async () => {
+    const indexes = { byText: [{ path: '/text', type: 'string' }] }
+    const notes = await data.run(
+      kv.defineCollection('notes', { prefix: 'n:', indexes, wait: true }),
+    )
+    const keys = keysFrom('n:', 60)
+    for (const key of keys) await data.run(kv.put(key, json({ text: key + 'x'.repeat(1200) })))
+    await rig.written()
+    for (let i = 0; i < 3; i++) await data.run(notes.query('byText', { limit: 3 }))
+    const { rows } = await data.run(notes.query('byText', { limit: 100 }))
+    assert.deepEqual(
+      rows.map(({ key }) => key),
+      keys,
+    )
+  })
+
+  it('keep the rows that have expired only for later pages', async () => {
+    await rig.put(KEYS.slice(20), (rank) => ({ state: 'open', rank: rank + 20 }), 60_000)
+    await rig.written()
+    const at = rig.now()
+    await rig.cluster.time.pass(60_000)
+    // A query at the earlier time keeps the expired rows in the engine.
+    await rig.find('byState', 'done', { at })
+    for (let i = 0; i < 3; i++) await query({ equals: ['open'], limit: 10 })
+    assert.deepEqual(await rig.find('byState', 'open', { at }), rig.expected('byState', 'open'))
+  })
+
   it('free their files when a keyspace is dropped', async () => {
     const { node } = rig.cluster.running[0]
     const place = (command) =>
