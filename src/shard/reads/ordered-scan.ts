@@ -253,7 +253,7 @@ export function orderOf({ reverse }: OrderedRead): (a: Candidate, b: Candidate) 
 function ascending(a: Candidate, b: Candidate): number {
   const first = a.position ?? a.key
   const second = b.position ?? b.key
-  return first > second ? 1 : first === second ? 0 : -1
+  return first < second ? -1 : first === second ? 0 : 1
 }
 
 function descending(a: Candidate, b: Candidate): number {

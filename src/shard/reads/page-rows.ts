@@ -142,7 +142,10 @@ export function overlay(
   candidates: readonly Candidate[],
   frozen: readonly Candidate[],
   order: (a: Candidate, b: Candidate) => number,
-): Candidate[] {
+): readonly Candidate[] {
+  const follows = (each: Candidate, index: number): boolean =>
+    index === 0 || order(candidates[index - 1]!, each) < 0
+  if (frozen.length === 0 && candidates.every(follows)) return candidates
   // The sort is stable, so a frozen head comes first among the items of its key.
   const all = [...frozen, ...candidates].sort(order)
   return all.filter((each, index) => index === 0 || order(all[index - 1]!, each) !== 0)
@@ -193,7 +196,8 @@ export class PageRows {
   *take(heads: readonly ScanHead[]): EngineReads<boolean> {
     // Results of the lookups that were issued ahead, last one first.
     let history: Row[][] = []
-    for (const [index, head] of heads.entries()) {
+    for (let index = 0; index < heads.length; index++) {
+      const head = heads[index]!
       if (this.isFull) return false
       if (this.countsKeys && isSimple(head.head) && timestampOf(head.head) <= this.at) {
         this.last = head
@@ -257,7 +261,8 @@ export class PageRows {
   /** The heads of the first `count` candidates, which fit the budget. Some may have none. */
   private *fetch(
     candidates: readonly Candidate[],
-  ): EngineReads<{ heads: ScanHead[]; count: number }> {
+  ): EngineReads<{ heads: readonly ScanHead[]; count: number }> {
+    if (candidates.every(isFrozen)) return { heads: candidates, count: candidates.length }
     const { keyspace } = this.read
     const keys = candidates
       .filter((candidate) => !isFrozen(candidate))
@@ -265,7 +270,7 @@ export class PageRows {
     const filling = Math.max(this.read.maxBytes - this.bytes - ROW_BYTES, SLACK_BYTES)
     const maxBytes = Math.min(filling, this.fetchBytesLeft)
     const needsValue = this.omitsValues ? lacksOutline : undefined
-    const found = keys.length === 0 ? [] : yield { keys, maxBytes, needsValue }
+    const found = yield { keys, maxBytes, needsValue }
     const heads: ScanHead[] = []
     let bytes = 0
     let next = 0
@@ -304,6 +309,7 @@ export class PageRows {
   }
 
   private row({ key, source }: ScanHead, version: AnyVersion): ReadRow {
+    if (this.countsKeys) return keyRowOf(key)
     const shown = this.read.keysOnly ? { ...version, value: undefined } : whole(version)
     return readRowOf(this.read.keyspace, key, shown, source.incarnation)
   }

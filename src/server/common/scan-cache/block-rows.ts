@@ -1,5 +1,5 @@
 /** The rows of a block, and their encoding in the file. It never outlives the process. */
-import { ByteReader, ByteWriter } from '../../../base/bytes.ts'
+import { ByteWriter } from '../../../base/bytes.ts'
 import type { Key, KeyspaceId, Segment, Timestamp, Token } from '../../../base/ids.ts'
 import type { ListedRow } from '../../../shard/reads/page-rows.ts'
 import { decodeIndexRow } from '../../../shard/rows/index-rows.ts'
@@ -42,8 +42,8 @@ export function encodeBlock(
   let at = from
   for (; at < end && writer.size < limits.bytes; at++) {
     const { segment, token, key, fields, expiry, name, hash, head = '' } = rows[at]!
-    writer.varint(segment).u32be(token).varint(expiry).varint(hash)
-    writer.latin1(key).latin1(fields).latin1(name).latin1(head)
+    writer.u32be(segment).u32be(token).u32be(hash).u64be(expiry)
+    for (const text of [key, fields, name, head]) writer.u32be(text.length).rawLatin1(text)
   }
   // A block without rows still needs a place of its own in the file.
   return { bytes: writer.u8(0).finish(), count: at - from }
@@ -55,16 +55,18 @@ export function decodeBlock(
   keyspace: KeyspaceId,
   isCurrent: (hash: number) => boolean,
 ): BlockRow[] {
-  const reader = new ByteReader(bytes)
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   // Slices of one string cost far less than a native call for each.
   const all = bytes.toString('latin1')
-  const text = (): string => all.slice(reader.skip(reader.varint()), reader.offset)
+  let at = 0
+  const u32 = (): number => view.getUint32((at += 4) - 4)
+  const text = (length = u32()): string => all.slice(at, (at += length))
   const rows: BlockRow[] = []
-  while (reader.remaining > 1) {
-    const segment = reader.varint() as Segment
-    const token = reader.u32be() as Token
-    const expiry = reader.varint() as Timestamp
-    const hash = reader.varint()
+  while (at < bytes.length - 1) {
+    const segment = u32() as Segment
+    const token = u32() as Token
+    const hash = u32()
+    const expiry = (u32() * 2 ** 32 + u32()) as Timestamp
     const key = text() as Key
     const fields = text()
     const name = text()

@@ -3,6 +3,7 @@
  * tokens, and is complete up to some position. Once the replies cover all tokens, the merged rows
  * are complete up to the least of those positions.
  */
+import { partitionPoint } from '../../../base/binary-search.ts'
 import type { Key } from '../../../base/ids.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
 import { joinRanges } from '../../../shard/token-ranges.ts'
@@ -52,8 +53,9 @@ export class OrderedMerge {
     })
     if (completeTo !== undefined && !this.isBeyond(completeTo)) this.completeTo = completeTo
     const all = this.rows.length === 0 ? sorted : this.rows.concat(sorted).sort(order)
+    const covered = partitionPoint(all.length, (at) => !this.isBeyond(positionOf(all[at]!)))
     let count = 0
-    for (this.bytes = 0; count < all.length && !this.isBeyond(positionOf(all[count]!)); count++) {
+    for (this.bytes = 0; count < covered; count++) {
       if (count === this.limit || this.bytes >= this.maxBytes) {
         this.completeTo = positionOf(all[count - 1]!)
         break
