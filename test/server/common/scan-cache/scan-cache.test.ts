@@ -204,9 +204,9 @@ describe('the scan cache', () => {
     await rig.write(1, ['k20'], 'a')
     await rig.read({ byFields: true, start: 'ak00', end: 'ak04' })
     await rig.read({ byFields: true, start: 'ak00', end: 'ak04' })
-    const next = rig.start({ byFields: true })
+    const next = rig.start({ byFields: true, start: 'ak00' })
     await rig.write(1, ['k20'], 'a')
-    for (let i = 0; i < 2; i++) await rig.read({ byFields: true })
+    for (let i = 0; i < 2; i++) await rig.read({ byFields: true, start: 'ak00' })
     while (!(await next()));
   })
 
