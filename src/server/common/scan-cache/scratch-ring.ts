@@ -35,6 +35,8 @@ export class ScratchRing {
   private file: File | undefined
   private end = 0
   private unwrittenBytes = 0
+  /** The pieces of the last write, until it starts. Under load each write waits for a thread. */
+  private waiting: Buffer[] | undefined
   private lastWrite = Promise.resolve()
   private readonly reads = new Set<Promise<unknown>>()
   private isClosed = false
@@ -57,13 +59,18 @@ export class ScratchRing {
   append(pieces: readonly Buffer[]): Extent[] | undefined {
     const { capacity } = this
     if (this.isClosed || this.unwrittenBytes >= UNWRITTEN_BYTES_MAX) return undefined
-    const bytes = Buffer.concat(pieces)
-    if (bytes.length > capacity) return undefined
+    const bytes = pieces.reduce((sum, { length }) => sum + length, 0)
+    if (bytes > capacity) return undefined
     const room = capacity - (this.end % capacity)
-    if (bytes.length > room) this.end += room
+    if (bytes > room) this.end += room
     const position = this.end % capacity
-    this.unwrittenBytes += bytes.length
-    const written = (this.lastWrite = this.lastWrite.then(() => this.write(bytes, position)))
+    if (this.waiting === undefined || position === 0) {
+      const waiting = (this.waiting = [])
+      this.lastWrite = this.lastWrite.then(() => this.write(waiting, position))
+    }
+    this.waiting.push(...pieces)
+    this.unwrittenBytes += bytes
+    const written = this.lastWrite
     return pieces.map((piece) => {
       const offset = this.end
       this.end += piece.length
@@ -95,7 +102,9 @@ export class ScratchRing {
     await this.file?.close().catch(() => undefined)
   }
 
-  private async write(bytes: Buffer, position: number): Promise<void> {
+  private async write(pieces: Buffer[], position: number): Promise<void> {
+    if (this.waiting === pieces) this.waiting = undefined
+    const bytes = Buffer.concat(pieces)
     try {
       if (this.isClosed) return
       this.file ??= await this.open()

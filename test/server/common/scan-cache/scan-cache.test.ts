@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../../src/base/random.ts'
 import { ScanCache } from '../../../../src/server/common/scan-cache/scan-cache.ts'
-import { openScratchFile } from '../../../../src/server/common/scan-cache/scratch-ring.ts'
+import {
+  openScratchFile,
+  ScratchRing,
+} from '../../../../src/server/common/scan-cache/scratch-ring.ts'
 import { rowsOf } from '../../../../src/server/store/replica/read/scan-page.ts'
 import { IndexTable } from '../../../../src/shard/rows/index-rows.ts'
 import { headKey, tableBounds } from '../../../../src/shard/rows/keys.ts'
@@ -240,6 +243,17 @@ describe('the scan cache', () => {
       return Object.assign(file, { read: damaged })
     })
     assert(!(await rig.read()))
+  })
+
+  it('joins the blocks that wait for a write', async () => {
+    let writes = 0
+    const ring = new ScratchRing(
+      () => Promise.resolve({ write: () => Promise.resolve(writes++) }),
+      1000,
+    )
+    const extents = [1, 2, 3].flatMap(() => ring.append([Buffer.alloc(100)]))
+    await Promise.all(extents.map(({ written }) => written))
+    assert.equal(writes, 1)
   })
 
   it('warns once if it cannot write its file', async () => {
