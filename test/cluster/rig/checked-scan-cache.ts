@@ -40,7 +40,7 @@ export class ScanCacheCheck {
           ? fail()
           : Promise.resolve()
         : file.write(bytes, position)
-    return { read, write, close: () => file.close() } as File
+    return { read, write, sync: () => file.sync(), close: () => file.close() } as File
   }
 
   /** Reads each page that has used a block again, from the same engine snapshot. */

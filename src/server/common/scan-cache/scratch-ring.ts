@@ -1,13 +1,18 @@
 /**
- * The file of the scan cache. It is written as a ring, and never synced, so the page cache serves
- * most reads. It has no name, so nothing of it survives the process. No call rejects: bytes that
- * are overwritten, damaged or were never written are reported as lost.
+ * The file of the scan cache. It is written as a ring, and the page cache serves most reads. It has
+ * no name, so nothing of it survives the process. No call rejects: bytes that are overwritten,
+ * damaged or were never written are reported as lost.
  */
 import { crc32c } from '@node-rs/crc32'
 import { joinPath, type File, type FileSystem } from '../../../storage/file-system.ts'
 
 /** While this many bytes wait for the disk, no more are accepted. */
 const UNWRITTEN_BYTES_MAX = 4 << 20
+/**
+ * The file is synced after this many bytes. The kernel would otherwise write hundreds of megabytes
+ * at once, and a write of the Raft log would wait behind them.
+ */
+const UNSYNCED_BYTES_MAX = 512 << 10
 
 export interface Extent {
   /** Counts all bytes since the file was opened, so it does not wrap. */
@@ -35,6 +40,7 @@ export class ScratchRing {
   private file: File | undefined
   private end = 0
   private unwrittenBytes = 0
+  private unsyncedBytes = 0
   /** The pieces of the last write, until it starts. Under load each write waits for a thread. */
   private waiting: Buffer[] | undefined
   private lastWrite = Promise.resolve()
@@ -109,6 +115,9 @@ export class ScratchRing {
       if (this.isClosed) return
       this.file ??= await this.open()
       await this.file.write(bytes, position)
+      if ((this.unsyncedBytes += bytes.length) < UNSYNCED_BYTES_MAX) return
+      this.unsyncedBytes = 0
+      await this.file.sync()
     } catch (error) {
       this.failure = error
     } finally {

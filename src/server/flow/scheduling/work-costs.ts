@@ -10,7 +10,7 @@ export const ELEMENT_COST = 0.5
 /** A row that the engine has returned. */
 export const ROW_COST = 5
 /** A row of the scan cache, with its head. */
-export const CACHED_ROW_COST = 2
+export const CACHED_ROW_COST = 3
 /** Copying a byte into or out of a message. */
 export const BYTE_COST = 1 / 2048
 /** Parsing or printing a byte of JSON. */

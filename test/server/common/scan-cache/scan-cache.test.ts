@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { SeededRandom } from '../../../../src/base/random.ts'
 import { ScanCache } from '../../../../src/server/common/scan-cache/scan-cache.ts'
 import {
@@ -245,15 +246,15 @@ describe('the scan cache', () => {
     assert(!(await rig.read()))
   })
 
-  it('joins the blocks that wait for a write', async () => {
-    let writes = 0
-    const ring = new ScratchRing(
-      () => Promise.resolve({ write: () => Promise.resolve(writes++) }),
-      1000,
-    )
-    const extents = [1, 2, 3].flatMap(() => ring.append([Buffer.alloc(100)]))
-    await Promise.all(extents.map(({ written }) => written))
-    assert.equal(writes, 1)
+  it('joins the blocks that wait for a write, and syncs them in small amounts', async () => {
+    const file = { write: sinon.stub().resolves(), sync: sinon.stub().resolves() }
+    const ring = new ScratchRing(() => Promise.resolve(file), 8 << 20)
+    const write = (...sizes) =>
+      Promise.all(sizes.map((size) => ring.append([Buffer.alloc(size)])[0].written))
+    await write(100, 100, 100)
+    assert.deepEqual([file.write.callCount, file.sync.callCount], [1, 0])
+    await write(1 << 20)
+    assert.deepEqual([file.write.callCount, file.sync.callCount], [2, 1])
   })
 
   it('warns once if it cannot write its file', async () => {
