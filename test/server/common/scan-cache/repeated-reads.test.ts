@@ -125,7 +125,7 @@ describe('repeated reads on three nodes', () => {
   })
 
   it('keep the rows that have expired only for later pages', async () => {
-    await rig.put(KEYS.slice(20), (rank) => ({ state: 'open', rank: rank + 20 }), 60_000)
+    await rig.put(KEYS.slice(20), (at: number) => ({ state: 'open', rank: at + 20 }), 60_000)
     await rig.written()
     const at = rig.now()
     await rig.cluster.time.pass(60_000)
