@@ -27,7 +27,7 @@ describe('the metrics exporter', () => {
     const values = [...text.matchAll(/^ringkv_\S+ (1\d\d)$/gm)].map(([, value]) => Number(value))
     assert.deepEqual(
       values.sort((a, b) => a - b),
-      Array.from({ length: 44 }, (_, i) => 101 + i),
+      Array.from({ length: 46 }, (_, i) => 101 + i),
     )
     for (const [, name] of text.matchAll(/^# TYPE (ringkv_\w+)/gm))
       assert.match(text, new RegExp(`^# HELP ${name!} \\S.*\\.$`, 'm'))

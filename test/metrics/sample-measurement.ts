@@ -31,7 +31,7 @@ export function sampleMeasurement(): Measurement {
       indexBuiltRatio: 0.25,
       indexRowsWritten: 7,
       cacheBytes: 115,
-      scanCacheBytes: { memory: 151, disk: 152 },
+      scanCacheBytes: { memory: 145, disk: 146 },
       diskFreeBytes: 116,
       diskTotalBytes: 117,
       diskReserveBytes: 1117,

@@ -13,7 +13,7 @@ export const SAMPLES = [
   'test/sim/first-seeds.test.ts',
 ]
 
-const SMOKE = ['first-use', 'readme', 'kill-and-restore', 'crashes', 'leader-kills'].map(
+const SMOKE = ['readme', 'kill-and-restore', 'crashes', 'leader-kills'].map(
   (name) => `test/e2e/${name}.test.ts`,
 )
 

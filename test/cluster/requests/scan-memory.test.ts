@@ -6,6 +6,7 @@ import { wire } from '../../../src/net/wire/protobuf.ts'
 import type { ReadCall } from '../../../src/server/common/calls/calls.ts'
 import { OrderedMerge } from '../../../src/server/gateway/read/ordered-merge.ts'
 import { KeyIndex } from '../../../src/server/common/indexes/key-index.ts'
+import { ScanCache } from '../../../src/server/common/scan-cache/scan-cache.ts'
 import type { Node } from '../../../src/server/node/node.ts'
 import { Ticket } from '../../../src/server/services/intake/ticket.ts'
 import { readInSnapshot, rowsIn } from '../../../src/server/store/replica/read/scan-page.ts'
@@ -96,6 +97,9 @@ describe('the reads of scans', () => {
     await data.cluster.time.pass(5_000)
     for (const node of data.cluster.running) node.engineLatencyMs = () => LATENCY_MS
   })
+
+  // The tests need each scan to wait for the slow engine.
+  beforeEach(() => sinon.stub(ScanCache.prototype, 'open'))
 
   afterEach(async () => {
     sinon.restore()

@@ -4,6 +4,11 @@ import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { UndecodableRequest } from '../../../src/net/wire/request-check.ts'
 import { decodeSyncToken, encodeSyncToken } from '../../../src/net/wire/sync-token.ts'
 import { decodeKeyCursor, encodeKeyCursor } from '../../../src/net/wire/key-cursor.ts'
+import {
+  blockRowOf,
+  decodeBlock,
+  encodeBlock,
+} from '../../../src/server/common/scan-cache/block-rows.ts'
 import { decodeCount, decodeQuery } from '../../../src/server/gateway/codec/query-codec.ts'
 import { decodeIndexRow, IndexTable } from '../../../src/shard/rows/index-rows.ts'
 import { CHECKSUM_START, checksumOf, sumBytes, sumU32 } from '../../../src/versions/checksum.ts'
@@ -66,6 +71,19 @@ export const SCAN_TARGETS: readonly Target[] = [
     },
     decode: (bytes) =>
       decodeIndexRow({ value: bytes.subarray(0, VALUE_BYTES), key: bytes.subarray(VALUE_BYTES) }),
+  },
+  {
+    name: decodeBlock.name,
+    covers: [decodeBlock],
+    form: 'bytes',
+    sample: (random) => {
+      const rows = KEYS.map((key) => {
+        const stored = new IndexTable().keyOf(segment(1), { keyspace, key })
+        return { ...blockRowOf({ key: stored, value: Buffer.alloc(WORD) }), head: key }
+      })
+      return encodeBlock(rows, random.integer(0, rows.length), { rows: 64, bytes: 1000 }).bytes
+    },
+    decode: (bytes) => decodeBlock(bytes, keyspace, () => true),
   },
   {
     name: decodeKeyCursor.name,

@@ -1,5 +1,5 @@
 /** The rows of a block, and their encoding in the file. It never outlives the process. */
-import { ByteWriter } from '../../../base/bytes.ts'
+import { ByteWriter, MalformedBytes } from '../../../base/bytes.ts'
 import type { Key, KeyspaceId, Segment, Timestamp, Token } from '../../../base/ids.ts'
 import type { ListedRow } from '../../../shard/reads/page-rows.ts'
 import { decodeIndexRow } from '../../../shard/rows/index-rows.ts'
@@ -59,7 +59,10 @@ export function decodeBlock(
   // Slices of one string cost far less than a native call for each.
   const all = bytes.toString('latin1')
   let at = 0
-  const u32 = (): number => view.getUint32((at += 4) - 4)
+  const u32 = (): number => {
+    if (at + 4 > bytes.length) throw new MalformedBytes('a block of the scan cache is truncated')
+    return view.getUint32((at += 4) - 4)
+  }
   const text = (length = u32()): string => all.slice(at, (at += length))
   const rows: BlockRow[] = []
   while (at < bytes.length - 1) {

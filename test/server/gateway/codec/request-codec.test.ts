@@ -164,8 +164,12 @@ describe('writes on the wire', () => {
     assertRejected('INVALID_ARGUMENT', /value is missing/, put({ value: null }))
     assertRejected('INVALID_ARGUMENT', /policy 9/, put({ onConflict: unknownEnum(9) }))
     assertRejected('INVALID_ARGUMENT', /policy -1/, put({ onConflict: unknownEnum(-1) }))
-    assertRejected('INVALID_ARGUMENT', /only an offline write/, put({ keepExpiry: true }))
-    assertRejected('INVALID_ARGUMENT', /only an offline write/, put({ examinedAt: 1 }))
+    assertRejected(
+      'INVALID_ARGUMENT',
+      /only a write of an offline session/,
+      put({ keepExpiry: true }),
+    )
+    assertRejected('INVALID_ARGUMENT', /only a write of an offline session/, put({ examinedAt: 1 }))
     const large = Buffer.alloc(TEST_LIMITS.valueBytes)
     assertRejected('VALUE_TOO_LARGE', /limit of 1048576/, put({ value: { bytes: large } }))
   })

@@ -6,6 +6,7 @@ import type { ScanPageOptions } from '../../../../src/client/index.ts'
 import { KV_SERVICE } from '../../../../src/net/grpc/services.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { KeyIndex } from '../../../../src/server/common/indexes/key-index.ts'
+import { ScanCache } from '../../../../src/server/common/scan-cache/scan-cache.ts'
 import { createKeyspace } from '../../../../src/server/services/admin/keyspaces.ts'
 import { keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
 import { RigGrpc } from '../../../cluster/rig/rig-grpc.ts'
@@ -66,6 +67,7 @@ describe('a scan in key order', () => {
   })
 
   it('reads about as many engine rows as it returns, as does one in ring order', async () => {
+    sinon.stub(ScanCache.prototype, 'open')
     for (const reverse of [false, true]) {
       const options = { prefix: 'other:', after: 'other:01500', limit: 20, reverse }
       const read = await data.rowsRead(() => page(options))

@@ -34,18 +34,27 @@ describe('queries that must wait', () => {
     data.cluster.assertHealthy()
   })
 
-  /** Makes each engine serve its reads one after another, and take this long for a row. */
+  /**
+   * Makes each node serve its reads one after another, and take this long for an engine row. A row
+   * of the scan cache stands for two of those, and costs a third as much as they do.
+   */
   function slowEngines(rowMs: number): void {
     const { time, all } = data.cluster
     for (const node of all) {
       const { meters } = node.node.stats
-      let [rows, freeAtMs] = [meters.scanRowsRead, 0]
-      node.engineLatencyMs = (operation) => {
-        if (operation !== 'get' && operation !== 'iterate') return 0
-        freeAtMs = Math.max(freeAtMs, time.nowMs) + (meters.scanRowsRead - rows) * rowMs
-        rows = meters.scanRowsRead
+      const rowsRead = () => meters.scanRowsRead + (2 / 3) * meters.scanCacheRows.hit
+      let [rows, freeAtMs] = [rowsRead(), 0]
+      const queued = (): number => {
+        freeAtMs = Math.max(freeAtMs, time.nowMs) + (rowsRead() - rows) * rowMs
+        rows = rowsRead()
         return freeAtMs - time.nowMs
       }
+      const { diskLatencyMs } = node
+      node.engineLatencyMs = (operation) => (['get', 'iterate'].includes(operation) ? queued() : 0)
+      node.diskLatencyMs = (operation, path) =>
+        operation === 'read' && path.endsWith('scan-cache')
+          ? queued()
+          : diskLatencyMs(operation, path)
     }
   }
 
