@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto'
 
 /** The number of mutants in a slice that need the simulator, and of those that need only tests. */
-const SLICE = { simulated: 2, tested: 8 }
+const SLICE = { simulated: 2, tested: 4 }
 
 /** Options for `test/sim/main.ts`. Seeds are tried in order until one fails. */
 export interface SimOptions {

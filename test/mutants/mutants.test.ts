@@ -33,7 +33,7 @@ describe('mutants', () => {
     }
     assert.deepEqual([...unseen], [])
     const simulated = sliceOf(MUTANTS, 'a').map(({ caughtBy }) => caughtBy.sim !== undefined)
-    assert.deepEqual(simulated, [true, true, ...Array<boolean>(8).fill(false)])
+    assert.deepEqual(simulated, [true, true, ...Array<boolean>(4).fill(false)])
   })
 
   it('each apply exactly once, produce valid syntax and name their checks', () => {

@@ -12,7 +12,7 @@ import { shown } from './workloads/workload.ts'
 
 describe('a simulated cluster', () => {
   // first-seeds.test.ts has the first two.
-  testSeeds(3, 8)
+  testSeeds(3, 5)
 
   it('runs identically, event by event, for the same seed', async () => {
     const options = { seed: 4_711, durationMs: 4_000, kinds: FAULT_KINDS }

@@ -16,6 +16,8 @@ import { Namespaces } from './namespaces.ts'
 import { freePorts } from './ports.ts'
 import { kvctlProgram, kvdProgram } from './program.ts'
 
+/** A new node fills two log files with zeros, 128 MiB by default. Benchmarks keep that size. */
+const LOG_FILES = 'describe' in globalThis ? { RINGKV_LOG_FILE_SIZE: '8MiB' } : {}
 /** What deploy/host/run.sh sets. test/e2e/launcher.test.ts checks that they agree. */
 export const ALLOCATOR = {
   MALLOC_MMAP_THRESHOLD_: '131072',
@@ -114,7 +116,7 @@ export class ClusterNode {
     return new Child(this.program ?? kvdProgram(), [...this.flags, ...extra], {
       wrapper: through,
       node: this.runtime,
-      environment: ALLOCATOR,
+      environment: { ...ALLOCATOR, ...LOG_FILES },
     })
   }
 
