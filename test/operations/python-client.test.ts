@@ -162,8 +162,6 @@ describe('the Python package', () => {
 
       it('offers each data route with its options', () => unittest('routes_test', 'openapi_test'))
 
-      it('reads all results of a query that changes', () => unittest('query_test'))
-
       it('runs the examples of the guide', () => unittest('guide_test'))
 
       it('ends, paces and resumes watches', () => unittest('watch_test'))
@@ -173,8 +171,13 @@ describe('the Python package', () => {
       it('keeps deadlines, waits for slow links and shares logins', () =>
         unittest('transport_test'))
 
-      it('applies a write once through lost, delayed and failed attempts', () =>
-        unittest('faults_test'))
+      // These test the client's own logic, and no part of Python that differs between versions.
+      if (python === PYTHONS[0]) {
+        it('reads all results of a query that changes', () => unittest('query_test'))
+
+        it('applies a write once through lost, delayed and failed attempts', () =>
+          unittest('faults_test'))
+      }
 
       it("loses no transfer or merge of forked workers through a leader's kill", async () => {
         const leader = await unittest('workers_test')

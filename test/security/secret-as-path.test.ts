@@ -36,7 +36,7 @@ const SECRETS = {
 }
 
 function assertUnsaid(secret: string, said: string): void {
-  for (const part of secret.match(/[\w+/]{24}/g)!) assert(!said.includes(part), said)
+  for (const part of secret.match(/[\w+/-]{24}/g)!) assert(!said.includes(part), said)
 }
 
 describe('a secret in place of the name of its file', () => {
