@@ -106,7 +106,9 @@ export function serveOrdered(
     }
     const stored = tokenCount([...local.replicas()].map(({ descriptor }) => descriptor.range))
     const rowsPerCandidate = stored / tokenCount(covered)
-    const cached = readsRows ? environment.scanCache.open(keyspace) : undefined
+    // A query of one partition never uses the cache, so it must not keep that allocated.
+    const usesCache = readsRows && plan?.isOfPartition !== true
+    const cached = usesCache ? environment.scanCache.open(keyspace) : undefined
     const cache = cached ?? NO_CACHE
     let reads: EngineReads<OrderedPage | undefined> | undefined
     if (plan === undefined) {
