@@ -11,6 +11,8 @@ export interface Job {
   readonly exclusive: boolean
   /** Whether the file waits only in simulated time, so that it passes however slowly it runs. */
   readonly simulated: boolean
+  /** Whether it spends most of its time waiting in real time, and so leaves its core idle. */
+  readonly mostlyWaits: boolean
 }
 
 export interface Result {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { getPriority, tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import type { Job } from './job.ts'
 import { runJobs } from './pool.ts'
 import { Report } from './report.ts'
 import { jobOf } from './suites.ts'
@@ -31,21 +32,33 @@ describe('the pool of test workers', () => {
     assert.match(text, /\n3 passed, 0 failed/)
   })
 
-  it('starts no other file while an exclusive one runs', async () => {
+  /** Runs a passing file for each entry, and returns their starts and ends in order. */
+  async function eventsOf(kinds: Record<string, Partial<Job>>, workers: number) {
     const events: string[] = []
     const report = {
-      started: (file: string) => events.push(`${basename(file)} starts`),
-      finished: (file: string) => events.push(`${basename(file)} ends`),
+      started: (file: string) => events.push(`${basename(file, '.mjs')} starts`),
+      finished: (file: string) => events.push(`${basename(file, '.mjs')} ends`),
     }
-    const jobs = ['shared.mjs', 'exclusive.mjs'].map((name) => {
-      const file = join(directory, name)
+    const jobs = Object.entries(kinds).map(([name, kind]) => {
+      const file = join(directory, `${name}.mjs`)
       writeFileSync(file, `it('passes', () => {})`)
-      return { ...jobOf(file), exclusive: name === 'exclusive.mjs' }
+      return { ...jobOf(file), ...kind }
     })
-    await runJobs(jobs, 2, report as unknown as Report)
-    assert.deepEqual(events, [
-      ...['exclusive.mjs starts', 'exclusive.mjs ends'],
-      ...['shared.mjs starts', 'shared.mjs ends'],
-    ])
+    await runJobs(jobs, workers, report as unknown as Report)
+    return events
+  }
+
+  it('starts no other file while an exclusive one runs', async () => {
+    const waiting = { isolated: true, mostlyWaits: true }
+    const events = await eventsOf({ shared: {}, waiting, exclusive: { exclusive: true } }, 1)
+    assert.deepEqual(events.slice(0, 2), ['exclusive starts', 'exclusive ends'])
+    assert.equal(events.length, 6)
+  })
+
+  it('starts a file that mostly waits while all workers are busy', async () => {
+    const waiting = { isolated: true, mostlyWaits: true }
+    const events = await eventsOf({ first: {}, second: {}, waiting }, 1)
+    assert.deepEqual(events.slice(0, 2), ['first starts', 'waiting starts'])
+    assert.ok(events.indexOf('first ends') < events.indexOf('second starts'))
   })
 })

@@ -29,6 +29,12 @@ export const OUTSIDE = [
 /** Linux gives each of its dozen services as much CPU as a whole other test with its cluster. */
 const EXCLUSIVE = 'test/operations/hosts.test.ts'
 
+/** These use a core for less than a third of their time. */
+const MOSTLY_WAITING = [
+  ...['lock', 'deadlines'].map((name) => `test/e2e/${name}.test.ts`),
+  ...['s3-store', 'backup-directory'].map((name) => `test/operations/${name}.test.ts`),
+]
+
 /** These files and directories start first, so that the workers finish together. */
 const FIRST = [
   EXCLUSIVE,
@@ -82,5 +88,6 @@ export function selectFiles(selectors: readonly string[]): string[] {
 export function jobOf(file: string): Job {
   const simulated = SLOW_FILES.includes(file) && SIMULATED.some((path) => file.startsWith(path))
   const isolated = kindOf(file) !== 'unit'
-  return { file, testTimeoutMs: 180_000, isolated, exclusive: file === EXCLUSIVE, simulated }
+  const [exclusive, mostlyWaits] = [file === EXCLUSIVE, MOSTLY_WAITING.includes(file)]
+  return { file, testTimeoutMs: 180_000, isolated, exclusive, simulated, mostlyWaits }
 }
