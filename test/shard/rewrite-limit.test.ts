@@ -271,6 +271,40 @@ for (const format of [shard.bare(65_536), shard.outlined(2048)])
       assert.deepEqual(explained, await sidesOf())
     })
 
+    it('loads each expired value once for repeated deletes, and explains them alike', async () => {
+      const keys = names(4)
+      const deletes: WriteOperation[] = []
+      for (const name of keys) {
+        await run(single(shard.put(name, list(MILLION), { ttlMicros: 1000 })))
+        const { context } = await replica.rowAt(keyOfText(name), log.now, RULES)
+        deletes.push({ ...shard.remove(name), context } as WriteOperation)
+      }
+      log.now += 2000
+      let loads = 0
+      replica.onStep = ({ kind }) => {
+        if (kind === 'needs' && replica.machine.isMidEntry) loads++
+      }
+      const replyTo = async (policy: 'abort' | 'auto') => {
+        await replica.restart()
+        loads = 0
+        const once = deletes.map((each) => ({ ...each, policy }))
+        const [reply] = await run(transact([...once, ...once, ...once]))
+        // A value in a head row is fetched before the entry.
+        assert.equal(loads, format.hasOutlines ? keys.length : 0)
+        return reply
+      }
+      const refusal = await replyTo('abort')
+      assert(refusal?.kind === 'rejected')
+      assert.deepEqual(
+        refusal.rejection.conflicts.map(({ conflict: { base } }) => [
+          base?.value?.value,
+          base?.truncated,
+        ]),
+        Array(3 * keys.length).fill([list(4000).value, true]),
+      )
+      assert.equal(kindOf(await replyTo('auto')), 'transacted')
+    })
+
     /** Deletes that are based on a list of 1 MB, which `stored` has replaced since. */
     async function outdatedDeletes(count: number, stored: Value): Promise<WriteOperation[]> {
       await store(names(count), list(MILLION))

@@ -15,7 +15,7 @@ import type { Version } from '../../versions/version.ts'
 import type { TransactOperation } from '../messages/command.ts'
 import { dirtyInRange } from '../reads/cached-rows.ts'
 import { EXCERPTS_MAX, RowFetch } from '../reads/row-fetch.ts'
-import { isOmissible, omittedAbove } from '../rows/outlines.ts'
+import { excerptOf, isOmissible, omittedAbove } from '../rows/outlines.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import type { Steps } from './apply-limits.ts'
@@ -50,6 +50,8 @@ export class EntryRows {
   private loaded: Map<HeadEntry, Version> | undefined = undefined
   /** The last fetch of each key whose merge base is only an excerpt. */
   private excerpts: Map<HeadEntry, RowFetch> | undefined = undefined
+  /** The heads whose values were loaded only for an explanation, with their excerpts. */
+  private headExcerpts: Map<HeadEntry, AnyVersion> | undefined = undefined
   private shared: Set<HeadEntry> | undefined = undefined
 
   /** Puts the outlines of `fetched` into the cache. */
@@ -73,9 +75,9 @@ export class EntryRows {
     this.mayLack = true
   }
 
-  /** `version`, or the whole version if it is the key's outline and its value is loaded. */
+  /** `version`, with as much of its value as is loaded if it is the key's outline. */
   withValue(entry: HeadEntry, version: AnyVersion): AnyVersion {
-    const loaded = this.loaded?.get(entry)
+    const loaded = this.loaded?.get(entry) ?? this.headExcerpts?.get(entry)
     return loaded?.timestamp === version.timestamp && isOutline(version) ? loaded : version
   }
 
@@ -88,8 +90,9 @@ export class EntryRows {
   *loadVersions(entry: HeadEntry, operation: TransactOperation, needed: NeededValues): Steps<void> {
     const outline = needed === 'outlines' ? undefined : entry.outline
     if (outline !== undefined && entry.dirty) yield* this.loadValue(entry, outline)
-    else if (outline !== undefined && (needed === 'all' || outline.value.excerpt === undefined))
-      yield* this.loadHead(entry)
+    else if (outline !== undefined && needed === 'all') yield* this.loadHead(entry)
+    else if (outline !== undefined && outline.value.excerpt === undefined)
+      yield* this.loadExcerpt(entry)
     this.history = (needed === 'none' ? this.excerpts?.get(entry) : undefined) ?? this.fetched
     for (;;) {
       const fetch = this.missingHistory(operation, this.history)
@@ -135,6 +138,14 @@ export class EntryRows {
     if (this.supersededBytes <= this.keptBytes) return
     this.state.heads.omitValue(entry)
     this.mayLack = true
+  }
+
+  private *loadExcerpt(entry: HeadEntry): Steps<void> {
+    const excerpts = (this.headExcerpts ??= new Map<HeadEntry, AnyVersion>())
+    if (excerpts.has(entry)) return
+    yield* this.loadHead(entry)
+    const head = this.loaded?.get(entry)
+    if (head !== undefined && excerpts.size < EXCERPTS_MAX) excerpts.set(entry, excerptOf(head))
   }
 
   private *loadValue(entry: HeadEntry, outline: Outline): Steps<void> {
