@@ -49,10 +49,12 @@ describe('the pool of test workers', () => {
   }
 
   it('starts no other file while an exclusive one runs', async () => {
-    const waiting = { isolated: true, mostlyWaits: true }
-    const events = await eventsOf({ shared: {}, waiting, exclusive: { exclusive: true } }, 1)
-    assert.deepEqual(events.slice(0, 2), ['exclusive starts', 'exclusive ends'])
-    assert.equal(events.length, 6)
+    for (const shared of [{}, { isolated: true, mostlyWaits: true }]) {
+      assert.deepEqual(await eventsOf({ shared, exclusive: { exclusive: true } }, 2), [
+        ...['exclusive starts', 'exclusive ends'],
+        ...['shared starts', 'shared ends'],
+      ])
+    }
   })
 
   it('starts a file that mostly waits while all workers are busy', async () => {
