@@ -52,17 +52,28 @@ export interface Sample {
   readonly elections: number
 }
 
-export interface Measured extends Result<Sample> {
+export interface Comparison extends Sample {
+  /** The `loopMicros` of the base, as the mean of one sample before this one and one after it. */
+  readonly baseMicros: number
+}
+
+export interface Measured extends Result<Comparison> {
   /** The number of nodes that lead a shard. */
   readonly leaders: number
 }
 
-export async function measureProcesses(layout: Layout, plan: Plan): Promise<Measured> {
-  await using cluster = await startCluster({
-    ...layout,
-    flags: NODE_FLAGS,
-    startTimeoutMs: WITHIN_MS,
-  })
+/** A cluster that has its accounts, and whose nodes are warm. */
+export interface Subject extends AsyncDisposable {
+  readonly layout: Layout
+  readonly cluster: Cluster
+  sample(workload: Workload, seconds: number): Promise<Sample>
+}
+
+export async function startSubject(layout: Layout, plan: Plan): Promise<Subject> {
+  await using stack = new AsyncDisposableStack()
+  const cluster = stack.use(
+    await startCluster({ ...layout, flags: NODE_FLAGS, startTimeoutMs: WITHIN_MS }),
+  )
   await kvctl(cluster, `config set loadSplitReplicas=0 splitMinBytes=${2 ** 34}`)
   if (layout.shards !== 'default') await spreadLeaders(cluster)
   const pids = pidsOf(cluster)
@@ -78,10 +89,25 @@ export async function measureProcesses(layout: Layout, plan: Plan): Promise<Meas
   const isWarm = (): boolean => mean(pids.map(cpuSeconds)) >= warmAt
   await eventually('the nodes are warm', isWarm, WITHIN_MS, 200).finally(() => mixed.stop())
   await mixed.finished()
+  const owned = stack.move()
+  return {
+    layout,
+    cluster,
+    sample: (workload, seconds) => sample(cluster, operations[workload], inFlight, seconds),
+    [Symbol.asyncDispose]: () => owned.disposeAsync(),
+  }
+}
 
-  const figures = {} as Record<Workload, Sample>
-  for (const workload of WORKLOADS)
-    figures[workload] = await sample(cluster, operations[workload], inFlight, plan.seconds)
+/** The speed of a shared machine drifts, so the subject takes turns with the base. */
+export async function measure(subject: Subject, base: Subject, seconds: number): Promise<Measured> {
+  const { layout, cluster } = subject
+  const figures = {} as Record<Workload, Comparison>
+  for (const workload of WORKLOADS) {
+    const before = subject === base ? undefined : await base.sample(workload, seconds / 2)
+    const own = await subject.sample(workload, seconds)
+    const around = before ? [before, await base.sample(workload, seconds / 2)] : [own]
+    figures[workload] = { ...own, baseMicros: mean(around.map(({ loopMicros }) => loopMicros)) }
+  }
   const { shards } = await cluster.node(1).admin.call('Status')
   const leaders = await leadingNodes(cluster)
   return { layout, shards, leaders, figures }

@@ -7,22 +7,25 @@ import type { Measured } from './processes.ts'
 import type { Counts } from './simulation.ts'
 import { BASE, WORKLOADS, type Result, type Workload } from './workloads.ts'
 
-/** The time of the busiest node for one operation of the cluster, in microseconds. */
-export type Cost = Result<number>
+/** The capacity of a cluster relative to the base, if the busiest node of each is its limit. */
+export type Gain = Result<number>
 
-export function costsOf<Figures>(
+function gainsOf<Figures>(
   results: readonly Result<Figures>[],
-  microsOf: (figures: Figures) => number,
-): Cost[] {
+  gainOf: (figures: Figures, workload: Workload) => number,
+): Gain[] {
   return results.map(({ layout, shards, figures }) => {
-    const costs = WORKLOADS.map((workload) => [workload, microsOf(figures[workload])])
-    return { layout, shards, figures: Object.fromEntries(costs) as Cost['figures'] }
+    const gains = WORKLOADS.map((workload) => [workload, gainOf(figures[workload], workload)])
+    return { layout, shards, figures: Object.fromEntries(gains) as Gain['figures'] }
   })
 }
 
-/** The capacity of a cluster relative to the base, if its busiest node is the limit. */
-export function gainOf(costs: readonly Cost[], cost: Cost, workload: Workload): number {
-  return costs[0]!.figures[workload] / cost.figures[workload]
+export function measuredGains(results: readonly Measured[]): Gain[] {
+  return gainsOf(results, ({ baseMicros, loopMicros }) => baseMicros / loopMicros)
+}
+
+export function simulatedGains(results: readonly Result<Counts>[]): Gain[] {
+  return gainsOf(results, ({ micros }, workload) => results[0]!.figures[workload].micros / micros)
 }
 
 const CLUSTER_TITLES = ['nodes', 'shards']
@@ -32,24 +35,21 @@ function clusterCells({ layout, shards }: Result<unknown>): (string | number)[] 
 }
 
 export function modelTable(results: readonly Measured[]): string {
-  const costs = costsOf(results, ({ loopMicros }) => loopMicros)
-  const rows = costs.map((cost, at) => [
-    ...clusterCells(cost),
+  const rows = measuredGains(results).map((gain, at) => [
+    ...clusterCells(gain),
     results[at]!.leaders,
-    ...WORKLOADS.map(
-      (name) => `${gainOf(costs, cost, name).toFixed(2)} (${shown(cost.figures[name])} µs)`,
-    ),
+    ...WORKLOADS.map((name) => gain.figures[name].toFixed(2)),
   ])
   return table([...CLUSTER_TITLES, 'nodes that lead', ...WORKLOADS], rows)
 }
 
 export function simulatedTable(results: readonly Result<Counts>[]): string {
-  const costs = costsOf(results, ({ micros }) => micros)
+  const gains = simulatedGains(results)
   const rows = results.map((result, at) => [
     ...clusterCells(result),
     ...WORKLOADS.map((name) => {
       const { steps, packets } = result.figures[name]
-      return `${gainOf(costs, costs[at]!, name).toFixed(2)} (${shown(Math.round(steps))}; ${packets.toPrecision(2)})`
+      return `${gains[at]!.figures[name].toFixed(2)} (${shown(Math.round(steps))}; ${packets.toPrecision(2)})`
     }),
   ])
   const legend = 'relative capacity (steps; packets of the busiest node for one operation)'
@@ -60,13 +60,14 @@ export function simulatedTable(results: readonly Result<Counts>[]): string {
 export function samplesTable({ layout, shards, figures }: Measured): string {
   const rows = Object.entries(figures).map(([name, sample]) => [
     name,
-    ...[sample.rate, sample.p50Ms, sample.loopMicros, sample.drift],
+    ...[sample.rate, sample.p50Ms, sample.loopMicros, sample.baseMicros, sample.drift],
     ...[sum(sample.nodeMicros), sample.clientMicros, sample.entries, sample.elections],
   ])
   const titles = [
     'ops/s',
     'p50 ms',
     'busiest loop µs',
+    'that of the base',
     'first half / second',
     'all nodes µs',
     'client µs',
@@ -84,20 +85,20 @@ function powersOfTwo(values: readonly number[]): number[] {
 }
 
 export function chartOf(results: readonly Measured[]): Chart {
-  const costs = costsOf(results, ({ loopMicros }) => loopMicros)
+  const gains = measuredGains(results)
   const series = (name: string, workload: Workload, isDefault: boolean) => ({
     name,
-    points: costs
+    points: gains
       .filter(({ layout }) => (layout.shards === 'default') === isDefault)
-      .map((cost) => [cost.layout.nodes, gainOf(costs, cost, workload)] as const),
+      .map(({ layout, figures }) => [layout.nodes, figures[workload]] as const),
   })
-  const sizes = [...new Set(costs.map(({ layout }) => layout.nodes))].sort((a, b) => a - b)
-  const gains = costs.flatMap((cost) => WORKLOADS.map((name) => gainOf(costs, cost, name)))
+  const sizes = [...new Set(gains.map(({ layout }) => layout.nodes))].sort((a, b) => a - b)
+  const values = gains.flatMap(({ figures }) => Object.values(figures))
   const level = [BASE.nodes, sizes.at(-1)!].map((nodes) => [nodes, 1] as const)
   return {
     title: 'Capacity by the CPU model',
     x: { title: 'nodes, with a shard each unless stated', isLogarithmic: true, ticks: sizes },
-    y: { title: 'relative capacity', isLogarithmic: true, ticks: powersOfTwo(gains) },
+    y: { title: 'relative capacity', isLogarithmic: true, ticks: powersOfTwo(values) },
     series: [
       ...WORKLOADS.map((workload) => series(workload, workload, false)),
       series('random, default shards', 'random transfers', true),
