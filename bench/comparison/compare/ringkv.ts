@@ -94,7 +94,7 @@ export async function startRingKv(
   pinLeaders = false,
   sdk: Sdk = OWN_SDK,
 ): Promise<RingKvSystem> {
-  const { RingKv, TaskSource, isMiss, isOutcomeUnknown, resolveDoubt, sdkOperation, submit } = sdk
+  const { TaskSource, isMiss, isOutcomeUnknown, resolveDoubt, sdkOperation, submit } = sdk
   const cluster = await startCluster({ launcher: true, ...options })
   if (pinLeaders) {
     await pinLeadersOf(cluster).catch(async (error: unknown) => {
@@ -103,7 +103,7 @@ export async function startRingKv(
     })
   }
   const connect = (): Promise<RingKvClient> =>
-    RingKv.connect(cluster.endpoints, { timeoutMs: TIMEOUT_MS })
+    sdk.connect(cluster.endpoints, { timeoutMs: TIMEOUT_MS })
   const shared = await connect()
   const { admin } = cluster.nodes[0]!
   const random = new SeededRandom(1)

@@ -4,12 +4,12 @@ import { pathToFileURL } from 'node:url'
 import { isMiss, submit } from '../../../src/cli/kvbench/runner.ts'
 import { sdkOperation } from '../../../src/cli/kvbench/sdk-workloads.ts'
 import { TaskSource } from '../../../src/cli/kvbench/workloads.ts'
+import { connect } from '../../../src/client/api/connection/connect.ts'
 import { resolveDoubt } from '../../../src/client/api/transactions/transaction-retries.ts'
-import { RingKv } from '../../../src/client/index.ts'
 import { isOutcomeUnknown } from '../../../src/client/wire/errors.ts'
 
 export const OWN_SDK = {
-  RingKv,
+  connect,
   resolveDoubt,
   isOutcomeUnknown,
   TaskSource,
@@ -19,12 +19,13 @@ export const OWN_SDK = {
 }
 export type Sdk = typeof OWN_SDK
 
+/** `client/index` is a bundle with its own copy of each class, so it cannot be among them. */
 const MODULES = [
   'cli/kvbench/runner',
   'cli/kvbench/sdk-workloads',
   'cli/kvbench/workloads',
+  'client/api/connection/connect',
   'client/api/transactions/transaction-retries',
-  'client/index',
   'client/wire/errors',
 ]
 
