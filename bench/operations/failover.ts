@@ -37,6 +37,8 @@ const { rounds, nodes, shards, against, publish } = parseFlags('failover', {
   publish: [false, 'write the table into docs/performance.md'],
 })
 const WARM_UP_MS = 2_000
+/** While all nodes are cold, a slow machine falls behind this load even without a fault. */
+const FIRST_WARM_UP_MS = 15_000
 const FAULT_MS = 4_000
 /** Transfers in flight. Each has two accounts of its own. */
 const TRANSFERS = 8
@@ -84,6 +86,7 @@ function startTransfers(address: string, [from = [], to = []]: readonly string[]
 async function outagesOf(
   { cluster, keys, accounts }: Subject,
   fault: (typeof FAULTS)[number],
+  warmUpMs: number,
 ): Promise<number[]> {
   const infos = await cluster.node(1).admin.list('nodes')
   const victim = cluster.node(infos.toSorted((a, b) => b.leaders! - a.leaders!)[0]!.id!)
@@ -94,7 +97,7 @@ async function outagesOf(
     (put) => startLoad((index) => put(keys[index % keys.length]!), { rate: 100 }),
   )
   const stopTransfers = startTransfers(victim.listen, accounts)
-  await pause(WARM_UP_MS)
+  await pause(warmUpMs)
   for (const load of loads) load.take()
   const failing = victim[fault]()
   stopTransfers()
@@ -132,8 +135,9 @@ try {
   if (against !== '') await start('other build', { program: resolve(against, 'dist/cli/kvd.js') })
   for (let round = 1; round <= rounds; round++) {
     for (const fault of faults) {
+      const warmUpMs = round === 1 && fault === faults[0] ? FIRST_WARM_UP_MS : WARM_UP_MS
       for (const subject of inTurns(subjects, round)) {
-        const times = await outagesOf(subject, fault)
+        const times = await outagesOf(subject, fault, warmUpMs)
         for (const ms of times) recordMicros(subject.outages.get(fault)!, ms * 1000)
         const title = `round ${round}, ${fault}, ${subject.name}`
         console.log(`${title}: SDK, gateways and accounts ${times.map(shown).join('; ')} ms`)
