@@ -137,7 +137,7 @@ try {
   ]
   const about = conditions(...(etcd ? [`etcd ${installedEtcd()}`] : []), ...facts)
   const stores = etcd ? 'RingKV / etcd' : 'RingKV'
-  const titles = [`${stores}: 100 puts a second beside`, 'p50 ms', 'p99 ms', 'its ops/s']
+  const titles = [`${stores}: 100 puts a second beside`, 'p50 ms', 'p99 ms', 'other load, ops/s']
   if (pages) await pages.write('priority', about, table(titles, rows))
   else console.log(`${about}\n\n${table(titles, rows)}\n`)
   checkTargets({ requirements, aims })

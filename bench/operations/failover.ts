@@ -2,8 +2,8 @@
  * Measures the outage that clients see when a node fails. Real nodes receive a put every 10 ms,
  * spread over all shards, through each surviving gateway and through an SDK client connected to all
  * nodes. In each round, the node that leads the most shards is killed (SIGKILL), paused (SIGSTOP)
- * or isolated (its link is taken down), and then restored. The outage of a round is the longest put
- * latency.
+ * or isolated (its link is taken down), and then restored. An outage is the longest wait of one
+ * client in one round.
  *
  * That node also coordinates transfers across shards. At the fault, another client puts to their
  * accounts through a surviving node, and so waits for the locks that the transfers have left.

@@ -12,6 +12,7 @@ import { mean, percentileMs, sum } from '../../lib/statistics.ts'
 import {
   accountKey,
   ACCOUNTS_PER_NODE,
+  BASE,
   operationsOf,
   TIMEOUT_MS,
   WORKLOADS,
@@ -53,8 +54,8 @@ export interface Sample {
 }
 
 export interface Comparison extends Sample {
-  /** The `loopMicros` of the base, as the mean of one sample before this one and one after it. */
-  readonly baseMicros: number
+  /** The samples of the base just before and after this one. The base itself has its own. */
+  readonly base: readonly Sample[]
 }
 
 export interface Measured extends Result<Comparison> {
@@ -63,13 +64,12 @@ export interface Measured extends Result<Comparison> {
 }
 
 /** A cluster that has its accounts, and whose nodes are warm. */
-export interface Subject extends AsyncDisposable {
-  readonly layout: Layout
+interface Subject extends AsyncDisposable {
   readonly cluster: Cluster
   sample(workload: Workload, seconds: number): Promise<Sample>
 }
 
-export async function startSubject(layout: Layout, plan: Plan): Promise<Subject> {
+async function startSubject(layout: Layout, plan: Plan): Promise<Subject> {
   await using stack = new AsyncDisposableStack()
   const cluster = stack.use(
     await startCluster({ ...layout, flags: NODE_FLAGS, startTimeoutMs: WITHIN_MS }),
@@ -91,25 +91,29 @@ export async function startSubject(layout: Layout, plan: Plan): Promise<Subject>
   await mixed.finished()
   const owned = stack.move()
   return {
-    layout,
     cluster,
     sample: (workload, seconds) => sample(cluster, operations[workload], inFlight, seconds),
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   }
 }
 
-/** The speed of a shared machine drifts, so the subject takes turns with the base. */
-export async function measure(subject: Subject, base: Subject, seconds: number): Promise<Measured> {
-  const { layout, cluster } = subject
+/**
+ * The speed of a shared machine drifts, so the cluster takes turns with a base. That base is new
+ * too, or it would be warmer than the cluster.
+ */
+export async function measureProcesses(layout: Layout, plan: Plan): Promise<Measured> {
+  const isBase = layout.nodes === BASE.nodes && layout.shards === BASE.shards
+  await using subject = await startSubject(layout, plan)
+  await using base = isBase ? undefined : await startSubject(BASE, plan)
   const figures = {} as Record<Workload, Comparison>
   for (const workload of WORKLOADS) {
-    const before = subject === base ? undefined : await base.sample(workload, seconds / 2)
-    const own = await subject.sample(workload, seconds)
-    const around = before ? [before, await base.sample(workload, seconds / 2)] : [own]
-    figures[workload] = { ...own, baseMicros: mean(around.map(({ loopMicros }) => loopMicros)) }
+    const before = await base?.sample(workload, plan.seconds / 2)
+    const own = await subject.sample(workload, plan.seconds)
+    const after = await base?.sample(workload, plan.seconds / 2)
+    figures[workload] = { ...own, base: before && after ? [before, after] : [own] }
   }
-  const { shards } = await cluster.node(1).admin.call('Status')
-  const leaders = await leadingNodes(cluster)
+  const { shards } = await subject.cluster.node(1).admin.call('Status')
+  const leaders = await leadingNodes(subject.cluster)
   return { layout, shards, leaders, figures }
 }
 

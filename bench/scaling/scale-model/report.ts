@@ -1,7 +1,7 @@
 /** The tables and plots of `scale-model`. The first result is always that of `BASE`. */
 import type { Chart } from '../../../src/cli/kvbench/chart.ts'
 import { shown, table } from '../../lib/report.ts'
-import { sum } from '../../lib/statistics.ts'
+import { mean, sum } from '../../lib/statistics.ts'
 import { shardsText } from '../../publish/settings.ts'
 import type { Measured } from './processes.ts'
 import type { Counts } from './simulation.ts'
@@ -21,7 +21,10 @@ function gainsOf<Figures>(
 }
 
 export function measuredGains(results: readonly Measured[]): Gain[] {
-  return gainsOf(results, ({ baseMicros, loopMicros }) => baseMicros / loopMicros)
+  return gainsOf(
+    results,
+    ({ base, loopMicros }) => mean(base.map((it) => it.loopMicros)) / loopMicros,
+  )
 }
 
 export function simulatedGains(results: readonly Result<Counts>[]): Gain[] {
@@ -60,19 +63,23 @@ export function simulatedTable(results: readonly Result<Counts>[]): string {
 export function samplesTable({ layout, shards, figures }: Measured): string {
   const rows = Object.entries(figures).map(([name, sample]) => [
     name,
-    ...[sample.rate, sample.p50Ms, sample.loopMicros, sample.baseMicros, sample.drift],
+    ...[sample.rate, sample.p50Ms, sample.loopMicros, sample.drift],
     ...[sum(sample.nodeMicros), sample.clientMicros, sample.entries, sample.elections],
+    sample.base.map(({ loopMicros }) => shown(loopMicros)).join(', '),
+    sum(sample.base.map(({ elections }) => elections)),
   ])
   const titles = [
     'ops/s',
     'p50 ms',
     'busiest loop µs',
-    'that of the base',
+
     'first half / second',
     'all nodes µs',
     'client µs',
     'entries',
     'elections',
+    'base: busiest loop µs',
+    'base: elections',
   ]
   const cluster = `${layout.nodes} nodes, ${shardsText(shards)}`
   return table([cluster, ...titles], rows)
