@@ -129,7 +129,6 @@ export class Node extends ComposedNode {
   /** Limits the caches to `share` (0 to 1) of their configured sizes, under memory pressure. */
   limitCachesTo(share: number): void {
     this.store.limitCachesTo(share)
-    this.scanCache.limitTo(share)
     this.environment.raftLog.limitCacheTo(share)
   }
 

@@ -51,7 +51,6 @@ export class ScanCache {
   /** Undefined while it is empty. */
   private contents: CacheContents | undefined
   private time = 0
-  private share = 1
   private lastUseMs = 0
   private hasWarned = false
   /** Resolves when the earlier files are closed. */
@@ -85,12 +84,6 @@ export class ScanCache {
     this.lastUseMs = this.options.clock.monotonicMs()
     this.contents ??= this.newContents()
     return new CachedIndex(this.contents, keyspace, ++this.time, this.options.newSchedule())
-  }
-
-  /** Limits the blocks to this fraction of their memory. */
-  limitTo(share: number): void {
-    this.share = share
-    this.contents?.evict()
   }
 
   /** Call several times a second. */
@@ -131,7 +124,7 @@ export class ScanCache {
       seen: new SeenRows(memoryBytes * SHARES.seen),
       blockRows,
       listed,
-      evict: () => blocks.evict(memoryBytes * SHARES.blocks * this.share, ring),
+      evict: () => blocks.evict(memoryBytes * SHARES.blocks, ring),
     }
   }
 

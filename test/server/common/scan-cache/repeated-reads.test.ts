@@ -45,6 +45,12 @@ describe('repeated reads on three nodes', () => {
     assert.equal(await data.rowsRead(assertReads), 0)
   })
 
+  it('stay cached while memory is short', async () => {
+    await warm()
+    for (const { node } of rig.cluster.running) node.limitCachesTo(1e-9)
+    assert.equal(await data.rowsRead(assertReads), 0)
+  })
+
   it('show each change, before and after the engine has it', async () => {
     await warm()
     await rig.put(KEYS.slice(0, 4), (at) => ({ state: 'open', rank: at, text: 'edited' }))

@@ -287,9 +287,9 @@ describe('the scan cache', () => {
     assert.deepEqual([rig.cache.diskBytes, rig.cache.open(1)], [0, undefined])
   })
 
-  it('evicts blocks under memory pressure', async () => {
-    const rig = await Rig.warm()
-    rig.cache.limitTo(1 / 1000)
+  it('evicts the blocks that exceed its memory', async () => {
+    const rig = await Rig.warm({ ...ROOMY, memoryBytes: 2048 })
     assert(!(await rig.read()))
+    assert(rig.cache.memoryBytes <= 2048)
   })
 })
