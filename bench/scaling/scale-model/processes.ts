@@ -63,17 +63,14 @@ export interface Measured extends Result<Comparison> {
   readonly leaders: number
 }
 
-/** A cluster that has its accounts, and whose nodes are warm. */
-interface Subject extends AsyncDisposable {
-  readonly cluster: Cluster
-  sample(workload: Workload, seconds: number): Promise<Sample>
+type Sampler = (workload: Workload, seconds: number) => Promise<Sample>
+
+function start(layout: Layout): Promise<Cluster> {
+  return startCluster({ ...layout, flags: NODE_FLAGS, startTimeoutMs: WITHIN_MS })
 }
 
-async function startSubject(layout: Layout, plan: Plan): Promise<Subject> {
-  await using stack = new AsyncDisposableStack()
-  const cluster = stack.use(
-    await startCluster({ ...layout, flags: NODE_FLAGS, startTimeoutMs: WITHIN_MS }),
-  )
+/** Writes the accounts, and warms up the nodes. */
+async function prepare(cluster: Cluster, layout: Layout, plan: Plan): Promise<Sampler> {
   await kvctl(cluster, `config set loadSplitReplicas=0 splitMinBytes=${2 ** 34}`)
   if (layout.shards !== 'default') await spreadLeaders(cluster)
   const pids = pidsOf(cluster)
@@ -89,12 +86,7 @@ async function startSubject(layout: Layout, plan: Plan): Promise<Subject> {
   const isWarm = (): boolean => mean(pids.map(cpuSeconds)) >= warmAt
   await eventually('the nodes are warm', isWarm, WITHIN_MS, 200).finally(() => mixed.stop())
   await mixed.finished()
-  const owned = stack.move()
-  return {
-    cluster,
-    sample: (workload, seconds) => sample(cluster, operations[workload], inFlight, seconds),
-    [Symbol.asyncDispose]: () => owned.disposeAsync(),
-  }
+  return (workload, seconds) => sample(cluster, operations[workload], inFlight, seconds)
 }
 
 /**
@@ -103,17 +95,19 @@ async function startSubject(layout: Layout, plan: Plan): Promise<Subject> {
  */
 export async function measureProcesses(layout: Layout, plan: Plan): Promise<Measured> {
   const isBase = layout.nodes === BASE.nodes && layout.shards === BASE.shards
-  await using subject = await startSubject(layout, plan)
-  await using base = isBase ? undefined : await startSubject(BASE, plan)
+  await using cluster = await start(layout)
+  const sampleOwn = await prepare(cluster, layout, plan)
+  await using base = isBase ? undefined : await start(BASE)
+  const sampleBase = base && (await prepare(base, BASE, plan))
   const figures = {} as Record<Workload, Comparison>
   for (const workload of WORKLOADS) {
-    const before = await base?.sample(workload, plan.seconds / 2)
-    const own = await subject.sample(workload, plan.seconds)
-    const after = await base?.sample(workload, plan.seconds / 2)
+    const before = await sampleBase?.(workload, plan.seconds / 2)
+    const own = await sampleOwn(workload, plan.seconds)
+    const after = await sampleBase?.(workload, plan.seconds / 2)
     figures[workload] = { ...own, base: before && after ? [before, after] : [own] }
   }
-  const { shards } = await subject.cluster.node(1).admin.call('Status')
-  const leaders = await leadingNodes(subject.cluster)
+  const { shards } = await cluster.node(1).admin.call('Status')
+  const leaders = await leadingNodes(cluster)
   return { layout, shards, leaders, figures }
 }
 

@@ -72,7 +72,6 @@ export function samplesTable({ layout, shards, figures }: Measured): string {
     'ops/s',
     'p50 ms',
     'busiest loop µs',
-
     'first half / second',
     'all nodes µs',
     'client µs',
