@@ -126,7 +126,7 @@ export class Node extends ComposedNode {
     return this.notReadyBecause === undefined
   }
 
-  /** Limits the caches to `share` (0 to 1) of their configured sizes, under memory pressure. */
+  /** Limits the head and log caches to `share` (0 to 1) of their sizes, under memory pressure. */
   limitCachesTo(share: number): void {
     this.store.limitCachesTo(share)
     this.environment.raftLog.limitCacheTo(share)
