@@ -7,12 +7,8 @@ import { RingKvError } from './errors.ts'
 import { RELEASE, softwareOf } from './release.ts'
 
 export const FEATURES = {
-  /** The size of a shard includes its history, which a split then divides by its own share. */
-  historyInShardSize: 16,
-  /** The merge rule `position`, in writes and in collections. */
-  positionRule: 16,
-  /** An offline write has the author and the expiry of its base. */
-  offlineBaseVersion: 16,
+  /** An offline write may store only its receipts. */
+  receiptsOnlyWrites: 17,
 }
 
 type Feature = keyof typeof FEATURES

@@ -53,7 +53,7 @@ export interface Release {
 }
 
 /** A cluster below this version serves nobody until it has raised itself to it. */
-export const OLDEST_SERVED = 15
+export const OLDEST_SERVED = 16
 
 /** The current release. Never change a row that has been released. */
 export const RELEASE: Release = releaseOf([
@@ -73,6 +73,7 @@ export const RELEASE: Release = releaseOf([
   { software: '0.14.0', evaluation: 10, largeBytes: 65_536 },
   { software: '0.16.0', evaluation: 11, largeBytes: 2048, hasOutlines: true },
   { software: '0.17.0', evaluation: 12, largeBytes: 2048, hasOutlines: true },
+  { software: '0.18.0', evaluation: 13, largeBytes: 2048, hasOutlines: true },
 ])
 
 /**

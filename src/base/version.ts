@@ -1,5 +1,5 @@
 /** The software version, which nodes report to each other and to clients. */
-export const VERSION = '0.17.0'
+export const VERSION = '0.18.0'
 
 /** The oldest major version of Node.js that runs the programs, as in package.json. */
 export const NODE_MAJOR_MIN = 26

@@ -41,7 +41,7 @@ export async function refuseOlderCluster(
   if (older === undefined) return
   throw new FatalError(
     'version-refused',
-    `the node at ${older.address} runs an older release at cluster version ${older.clusterVersion}, but a rolling upgrade to this release needs version ${OLDEST_SERVED}: finalize with 0.16, or stop all nodes first`,
+    `the node at ${older.address} runs an older release at cluster version ${older.clusterVersion}, but a rolling upgrade to this release needs version ${OLDEST_SERVED}: finalize with 0.17, or stop all nodes first`,
   )
 }
 

@@ -16,7 +16,7 @@ from .results import Conflict, ConflictError, ConflictLog, History, Row, Side
 from .values import Key, ValueType
 from .watch import Watch
 
-__version__ = "0.17.0"
+__version__ = "0.18.0"
 
 __all__ = [
     "Conflict",

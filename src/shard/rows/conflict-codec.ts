@@ -41,7 +41,7 @@ export interface ConflictRecord extends DetectedConflict {
 }
 
 /**
- * The index is the encoded value, so only append to these lists. The SDK of 0.16 throws at a word
+ * The index is the encoded value, so only append to these lists. An older SDK may throw at a word
  * that it does not know, so a gateway may send a new one only to a client that has named it, as
  * with `known_rules`.
  */

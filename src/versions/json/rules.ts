@@ -4,8 +4,6 @@
  */
 import { describeTyped } from '../../base/describe-value.ts'
 import { invalid } from '../../base/errors.ts'
-import { requireFeature, type Versioned } from '../../base/features.ts'
-import type { StoredRule } from '../../model/collections.ts'
 import { hiddenFirst } from '../../model/rule-order.ts'
 import type { Value } from '../value.ts'
 import { describePointer, pathOf, toUtf8 } from './text.ts'
@@ -22,14 +20,8 @@ export const RULE_KINDS = [
   'position',
 ] as const
 
-/**
- * For each rule that the SDK of 0.16 does not know, what a client gets unless it names the rule as
- * known. That SDK fails at an unknown rule. Without any rule, it would apply a less specific one.
- */
-const SUBSTITUTES: Readonly<Record<string, string>> = { position: 'list' }
-
-/** The rules that a client must name, to get them from a node. */
-export const NEWER_RULES = Object.keys(SUBSTITUTES)
+/** The SDK sends them as `known_rules`: a node of 0.17.0 hides these rules otherwise. */
+export const NEWER_RULES = ['position']
 
 export interface PathRule {
   /** The member names and array indexes to match; `*` matches any. */
@@ -75,27 +67,8 @@ export function parseRules(
   })
 }
 
-/** The stored rules for a client that merges with them, and knows these of `NEWER_RULES`. */
-export function rulesKnownTo(
-  known: readonly string[] | null | undefined,
-  rules: readonly StoredRule[],
-): StoredRule[] {
-  return rules.map(({ path, rule }) => {
-    return { path, rule: known?.includes(rule) === true ? rule : (SUBSTITUTES[rule] ?? rule) }
-  })
-}
-
 export function isKnownRule(rule: string): boolean {
   return rule.startsWith(KEY_PREFIX) || RULE_KINDS.some((kind) => kind === rule)
-}
-
-/**
- * Nodes of the previous release cannot decode the rule `position`.
- * @throws RingKvError UNIMPLEMENTED
- */
-export function requireRules(view: Versioned, rules: readonly { rule?: string | null }[]): void {
-  if (rules.some(({ rule }) => rule === 'position'))
-    requireFeature(view, 'positionRule', 'the merge rule position')
 }
 
 /** The one rule that a value other than a document can have, for the empty path. */

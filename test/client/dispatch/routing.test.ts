@@ -151,7 +151,7 @@ describe('client: routes', () => {
       const shards = ROUTES.shards!.map((shard, at) => ({ ...shard, leader: leaders[at]! }))
       cluster.routes = { ...ROUTES, shards }
       cluster.behaviour = ({ reply }) =>
-        reply({ get: {}, scan: { keyOrder: true }, query: {}, count: { count: 1 } })
+        reply({ get: {}, scan: {}, query: {}, count: { count: 1 } })
       const kv = await cluster.client()
       await cluster.time.pass(100)
       const reads: (() => Promise<unknown>)[] = consistency

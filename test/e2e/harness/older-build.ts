@@ -8,8 +8,8 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync }
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-/** The commit of release 0.16.0. */
-const PREVIOUS_RELEASE = 'cbd96014'
+/** The commit of release 0.17.0. */
+const PREVIOUS_RELEASE = 'bde04651'
 const ROOT = resolve(import.meta.dirname, '../../..')
 const CACHE = join(ROOT, '.cache', 'older')
 

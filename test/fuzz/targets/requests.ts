@@ -109,7 +109,7 @@ const READ: readonly Target[] = [
     (message: wire.DefineCollectionRequest) => [
       decodeClientRules(message.merge?.rules),
       decodeUsableRules(message.merge?.rules),
-      decodeDefinition(TEST_CONTEXT.view, message),
+      decodeDefinition(message),
     ],
   ),
   request(`${KV}/Increment`, [decodeIncrement], (message: wire.IncrementRequest) =>

@@ -13,13 +13,7 @@ import {
   type EditTimes,
 } from '../../../versions/json/field-order.ts'
 import { parsePatch } from '../../../versions/json/patch-steps.ts'
-import {
-  checkRulesFit,
-  parseRules,
-  requireRules,
-  rulesKnownTo,
-  type PathRule,
-} from '../../../versions/json/rules.ts'
+import { checkRulesFit, parseRules, type PathRule } from '../../../versions/json/rules.ts'
 import { toUtf8 } from '../../../versions/json/text.ts'
 import { textBytesWithin } from '../../../versions/types/json.ts'
 import type { Value } from '../../../versions/value.ts'
@@ -76,34 +70,37 @@ function parseValue({ limits }: RequestContext, { json }: wire.Value.$Properties
   return parseJson(json!, { bytes: textBytesWithin(documentBytesMax(limits)) })
 }
 
-/** @throws RingKvError INVALID_ARGUMENT, UNIMPLEMENTED */
+/** @throws RingKvError INVALID_ARGUMENT */
 export function decodeRules(
-  { view }: RequestContext,
   value: Value,
   rules: readonly wire.MergeRule.$Properties[],
 ): PathRule[] {
   const parsed = parseRules(rules.map(({ path, rule }) => [path ?? '', rule ?? '']))
   checkRulesFit(value.type, parsed)
-  requireRules(view, rules)
   return parsed
 }
 
 /**
  * The merge rules of the collections of the keys in `rulesOf`.
- * @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID
+ * @throws RingKvError INVALID_ARGUMENT, KEYSPACE_UNKNOWN, KEY_INVALID
  */
 export function storedRulesOf(
   context: RequestContext,
   { rulesOf, knownRules }: wire.BeginRequest.$Properties,
 ): wire.CollectionRules.$Properties[] {
+  // The SDK of 0.16.0 asks in this way before it commits a document, and discards the edits if they
+  // then conflict. After this error they stay pending.
+  if (rulesOf?.length && !knownRules?.length)
+    throw invalid(
+      'rules_of needs known_rules: use an SDK of 0.17.0 or newer, or set it to ["position"]',
+    )
   const found = new Map<string, wire.CollectionRules.$Properties>()
   for (const { keyspace = '', key } of rulesOf ?? []) {
     const { collections = [] } = keyspaceOf(context, keyspace)
     const collection = collectionOfKey(collections, keyOf(context, key))
     if (collection === undefined || collection.merge.length === 0) continue
-    const { name, prefix } = collection
-    const merge = rulesKnownTo(knownRules, collection.merge)
-    found.set(`${keyspace}/${name}`, { keyspace, prefix: keyBytes(prefix), merge })
+    const { name, prefix, merge } = collection
+    found.set(`${keyspace}/${name}`, { keyspace, prefix: keyBytes(prefix), merge: [...merge] })
   }
   return [...found.values()]
 }

@@ -1,7 +1,6 @@
 /** Decodes what makes a put or delete the result of offline edits. */
 import { MalformedBytes } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { keyText } from '../../../base/ids.ts'
 import { WRITER_BYTES } from '../../../model/receipts.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -25,7 +24,7 @@ const RECEIPT_BYTES = 512
 
 /** @throws RingKvError INVALID_ARGUMENT */
 export function withOffline<Write extends OperationOf<'put' | 'delete'>>(
-  { limits, view }: RequestContext,
+  { limits }: RequestContext,
   write: Write,
   request: wire.OfflineWrite.$Properties,
 ): Write {
@@ -45,7 +44,7 @@ export function withOffline<Write extends OperationOf<'put' | 'delete'>>(
     tests: request.tests ? decodeTests(request.tests, limits.transactionBytes) : [],
     ...base,
     ...decodeAdded(request, value),
-    ...(hasFeature(view, 'offlineBaseVersion') && decodeRead(request)),
+    ...decodeRead(request),
   }
   const decoded = { ...write, offline }
   checkOfflineWrites([decoded])

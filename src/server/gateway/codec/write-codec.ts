@@ -54,8 +54,7 @@ export function decodePut(
     ifAbsent: request.ifAbsent ?? false,
   }
   if (request.offline) put = withOffline(context, put, request.offline)
-  if (request.merge?.length)
-    put = { ...put, mergeRules: decodeRules(context, value, request.merge) }
+  if (request.merge?.length) put = { ...put, mergeRules: decodeRules(value, request.merge) }
   if (collections !== undefined) put = withStoredRules(put, collections)
   if (request.editTimes) put = { ...put, editTimes: decodeEditTimes(put, request.editTimes) }
   if ((request.examinedAt || request.keepExpiry) && !put.offline)

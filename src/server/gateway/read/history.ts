@@ -13,7 +13,6 @@ import { decodeGet, encodeRow } from '../codec/read-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { peekContext } from '../../../versions/context.ts'
-import { rulesKnownTo } from '../../../versions/json/rules.ts'
 import { valueBytes } from '../../../versions/value-codec.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'
@@ -42,8 +41,7 @@ export function readHistory(
     const rules = context.cluster.rules(read.keyspace)
     const policy = rules === undefined ? null : encodePolicy(rules.policy)
     const collections = context.cluster.view.keyspace(read.keyspace)?.collections ?? []
-    const stored = collectionOfKey(collections, read.keys[0]!)?.merge ?? []
-    const merge = rulesKnownTo(body.knownRules, stored)
+    const merge = [...(collectionOfKey(collections, read.keys[0]!)?.merge ?? [])]
     from.respond(request.id, { history: { rows, complete, policy, merge } })
   }
   const addRow = (row: ReadRow): void => {

@@ -70,8 +70,8 @@ export function readOrderedPage(reads: PageReads): void {
       const { at } = reads.page
       const cursor = key === undefined ? null : encodeKeyCursor(cursorScope!, { key, at })
       const page = { rows: held.map(encodeRow), cursor, readAt: at, keyspaceId: keyspace }
-      if (query !== undefined) reads.respond({ query: { ...page, index, currentOrder: true } })
-      else reads.respond({ scan: { ...page, reverse, keyOrder: true } })
+      if (query !== undefined) reads.respond({ query: { ...page, index } })
+      else reads.respond({ scan: { ...page, reverse } })
     },
   })
 }

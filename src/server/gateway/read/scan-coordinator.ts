@@ -265,7 +265,7 @@ export class ScanCoordinator {
 
   /** Sends the page. The next page, if any, continues after `position`. */
   private respond(position: ScanPosition | undefined): void {
-    const { keyspace, token, rule, reverse, cursorScope } = this.page
+    const { keyspace, token, rule, reverse } = this.page
     const scan = {
       rows: this.rows.map(encodeRow),
       cursor: position === undefined ? null : this.cursorAt(position),
@@ -274,7 +274,6 @@ export class ScanCoordinator {
       keyspaceId: keyspace,
       partition: token === undefined ? null : encodePartition(rule),
       reverse,
-      keyOrder: cursorScope !== undefined,
     }
     this.rows.length = 0
     this.reads.respond({ scan })

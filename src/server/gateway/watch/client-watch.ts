@@ -245,7 +245,6 @@ export class ClientWatch implements SourceListener {
           ...range,
         })),
         uncoveredCount: uncovered.length,
-        ...(isOfPartition === undefined ? {} : { ofPartition: true }),
         ...(progressMs === undefined ? {} : { progressIntervalMs: progressMs }),
       },
     }

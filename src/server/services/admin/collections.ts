@@ -1,6 +1,5 @@
 /** The Admin RPCs that define and drop collections. collection-info.ts has those that read them. */
 import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
-import type { Versioned } from '../../../base/features.ts'
 import { inTime } from '../../../base/sleep.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import { decodeIndex } from '../../../net/wire/index-definitions.ts'
@@ -14,7 +13,6 @@ import {
   type Definition,
 } from '../../../placement/state/collections.ts'
 import type { Keyspace } from '../../../placement/state/keyspaces.ts'
-import { requireRules } from '../../../versions/json/rules.ts'
 import type { Node } from '../../node/node.ts'
 import { authorizerOf, describeCollections, visibleTo } from './collection-info.ts'
 import { definitionWarnings, refuseMistakes } from './definition-mistakes.ts'
@@ -48,7 +46,7 @@ export class Collections {
     const { node } = this
     const name = request.keyspace || DEFAULT_KEYSPACE_NAME
     const definition = {
-      ...decodeDefinition(node.cluster.view, request),
+      ...decodeDefinition(request),
       replaceMerge: request.replaceMerge,
     }
     const mayAlter = authorizerOf(node, request)?.administers(name) ?? true
@@ -163,10 +161,7 @@ function resultOf(reply: PlacementReply): Defined {
 }
 
 /** @throws RingKvError INVALID_ARGUMENT, UNIMPLEMENTED */
-export function decodeDefinition(
-  view: Versioned,
-  request: wire.CollectionDefinition.$Properties,
-): Definition {
+export function decodeDefinition(request: wire.CollectionDefinition.$Properties): Definition {
   const { name, prefix, merge, indexes, superseded } = request
   const definition = {
     name: name ?? '',
@@ -177,6 +172,5 @@ export function decodeDefinition(
   }
   const problem = definitionProblem(definition)
   if (problem !== undefined) throw invalid(problem)
-  requireRules(view, definition.merge ?? [])
   return definition
 }

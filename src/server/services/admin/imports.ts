@@ -28,7 +28,7 @@ export async function beginImport(node: Node, request: wire.BeginImportRequest):
   const { label, note, lastSourceId } = request
   if (request.asOf === 0) throw invalid('an import must name the moment that it restores')
   const asOf = pastTimestamp(node, request.asOf)
-  const collections = request.collections.map((each) => decodeDefinition(node.cluster.view, each))
+  const collections = request.collections.map((each) => decodeDefinition(each))
   const { keyspace } = await proposeFor(node, 'keyspace', {
     kind: 'begin-import',
     at: node.clock.now(),

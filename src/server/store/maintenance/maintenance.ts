@@ -4,7 +4,6 @@
  * shard sizes, builds the key index and checks that replicas are consistent. No request waits for
  * any of it.
  */
-import { hasFeature } from '../../../base/features.ts'
 import type { ShardId } from '../../../base/ids.ts'
 import { RangeDigests } from '../check/range-digests.ts'
 import { ReplicaChecks } from '../check/replica-checks.ts'
@@ -45,9 +44,7 @@ export class Maintenance {
     const replicaOf = (shard: ShardId): KvReplica | undefined => store.replica(shard)
     const replicas = (): IterableIterator<KvReplica> => store.replicas()
     this.store = store
-    this.sizes = new ShardSizes(engine, replicaOf, () =>
-      hasFeature(cluster.view, 'historyInShardSize'),
-    )
+    this.sizes = new ShardSizes(engine, replicaOf)
     this.gc = new GcWorker({
       ...context,
       replicaOf,

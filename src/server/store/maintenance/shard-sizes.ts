@@ -37,7 +37,6 @@ type BytesBelow = (token: number) => number | Promise<number>
 export class ShardSizes {
   private readonly engine: SizeReader
   private readonly replicaOf: (shard: ShardId) => KvReplica | undefined
-  private readonly countsHistory: () => boolean
   /** Shards to measure, in FIFO order. */
   private readonly due = new Set<ShardId>()
   private readonly bytes = new Map<ShardId, number>()
@@ -45,12 +44,7 @@ export class ShardSizes {
   private changed: KvReplica[] = []
   private isMeasuring = false
 
-  constructor(
-    engine: SizeReader,
-    replicaOf: (shard: ShardId) => KvReplica | undefined,
-    countsHistory = (): boolean => true,
-  ) {
-    this.countsHistory = countsHistory
+  constructor(engine: SizeReader, replicaOf: (shard: ShardId) => KvReplica | undefined) {
     this.engine = engine
     this.replicaOf = replicaOf
   }
@@ -111,9 +105,7 @@ export class ShardSizes {
     const { shard, machine } = replica
     const meta = machine.internals.meta()
     const engineBytes = await this.sizeOf(versionRanges(meta))
-    const bytesOf = (use: KeyspaceUse): number =>
-      this.countsHistory() ? storedBytes(use) : use.bytes
-    const counted = [...machine.usage()].reduce((sum, use) => sum + bytesOf(use), 0)
+    const counted = [...machine.usage()].reduce((sum, use) => sum + storedBytes(use), 0)
     const bytes = Math.max(engineBytes, counted)
     const known = this.bytes.get(shard)
     const threshold = Math.max(CHANGE_BYTES_MIN, (known ?? 0) * CHANGE_RATIO_MIN)
