@@ -1,7 +1,7 @@
 /** A test replica that reads as the server does: from a real engine, through the joined engine. */
 import assert from 'node:assert/strict'
 import { segment, timestamp, type Key } from '../../src/base/ids.ts'
-import { writeBatch } from '../../src/server/common/indexes/batch-writer.ts'
+import { writeBatch } from '../../src/server/store/indexes/batch-writer.ts'
 import { loadInSlices } from '../../src/server/store/replica/read/engine-rows.ts'
 import { joinedEngine } from '../../src/server/store/engine/joined-engine.ts'
 import { readChangePage } from '../../src/server/store/replica/read/changes-page.ts'

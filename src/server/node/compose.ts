@@ -16,7 +16,7 @@ import type { NodeHandlers, Transport } from '../../net/peer/transport.ts'
 import { ClusterState } from '../common/cluster/cluster-state.ts'
 import { diskReserveOf, type NodeEnvironment } from '../common/context/environment.ts'
 import { joinedEngine } from '../store/engine/joined-engine.ts'
-import type { NodeContext } from '../common/context/node-context.ts'
+import type { StoreContext } from '../store/store-context.ts'
 import { NodeLoad } from '../flow/signals/node-load.ts'
 import { Pacer } from '../flow/scheduling/pacer.ts'
 import { Ticker } from '../common/context/ticker.ts'
@@ -24,8 +24,8 @@ import { Diagnostics } from './diagnostics/diagnostics.ts'
 import { APPLY_LIMITS } from '../../shard/evaluation/apply-limits.ts'
 import { limitsWithin } from '../store/multiraft/apply-memory.ts'
 import { createPools, type Pools } from '../flow/memory/pools.ts'
-import { KeyIndex } from '../common/indexes/key-index.ts'
-import { ScanCache } from '../common/scan-cache/scan-cache.ts'
+import { KeyIndex } from '../store/indexes/key-index.ts'
+import { ScanCache } from '../store/scan-cache/scan-cache.ts'
 import { indexBuilds } from '../store/maintenance/index-builds.ts'
 import { Maintenance } from '../store/maintenance/maintenance.ts'
 import { ClusterMembership } from '../control/membership/cluster-membership.ts'
@@ -103,7 +103,7 @@ export class ComposedNode implements Subsystems {
     this.scanCache = scanCacheOf(config, environment, threads, meters)
     const rawEngine = this.scanCache.observe(environment.engine)
     const keyIndex = new KeyIndex(rawEngine, (id) => cluster.rules(id)?.partition)
-    const context: NodeContext = {
+    const context: StoreContext = {
       ...environment,
       self,
       config,
@@ -279,7 +279,7 @@ function enginesOf(
   keyIndex: KeyIndex,
   threads: EngineThreads,
   pacer: Pacer,
-): Pick<NodeContext, 'rawEngine' | 'rawBackgroundEngine' | 'engine' | 'engines'> {
+): Pick<StoreContext, 'rawEngine' | 'rawBackgroundEngine' | 'engine' | 'engines'> {
   const compact: Engine['compact'] = (...range) =>
     pacer.paceCompaction(() => rawEngine.compact(...range))
   const engine: Engine = {
@@ -291,6 +291,6 @@ function enginesOf(
   return { rawEngine, rawBackgroundEngine, engine, engines: threads.scheduled(engine) }
 }
 
-function inBackground(context: NodeContext): NodeContext {
+function inBackground(context: StoreContext): StoreContext {
   return { ...context, engine: context.engines.background, rawEngine: context.rawBackgroundEngine }
 }

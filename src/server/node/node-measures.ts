@@ -9,7 +9,7 @@ import { decodeWork } from '../../placement/scheduler/placement-work.ts'
 import type { WaitingCode } from '../../placement/scheduler/waiting.ts'
 import type { NodeRecord } from '../../placement/state/nodes.ts'
 import { diskReserveOf } from '../common/context/environment.ts'
-import type { NodeContext } from '../common/context/node-context.ts'
+import type { StoreContext } from '../store/store-context.ts'
 import { buildMeasures, indexBuilds } from '../store/maintenance/index-builds.ts'
 import type { Maintenance } from '../store/maintenance/maintenance.ts'
 import type { ClusterMembership } from '../control/membership/cluster-membership.ts'
@@ -37,7 +37,7 @@ export interface MeasuredNode {
   readonly hasLeader: (shard: ShardId) => boolean
 }
 
-export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<NodeMeasures> {
+export function* measureNode(context: StoreContext, node: MeasuredNode): Sliced<NodeMeasures> {
   const { config, cluster } = context
   const { peers, store, requests, hasLeader } = node
   const { view } = cluster
@@ -111,7 +111,7 @@ function tasksOf({ store, membership }: MeasuredNode): NodeMeasures['tasks'] {
 }
 
 function peerMeasures(
-  { self, signals }: NodeContext,
+  { self, signals }: StoreContext,
   peers: Peers,
 ): Pick<NodeMeasures, 'clockOffsetSeconds' | 'roundTripSeconds' | 'peersUnreachable'> {
   const { time } = peers
@@ -140,7 +140,7 @@ function sortedSeconds(times: readonly (number | undefined)[], perSecond: number
 }
 
 function protectionMeasures(
-  { cluster }: NodeContext,
+  { cluster }: StoreContext,
   now: number,
 ): Pick<
   NodeMeasures,

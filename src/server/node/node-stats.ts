@@ -8,7 +8,7 @@ import { HISTORY_INTERVAL_MS, MetricsHistory } from '../../metrics/history.ts'
 import type { Measurement, NodeMeasures } from '../../metrics/measures.ts'
 import type { Meters } from '../../metrics/meters.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
-import type { NodeContext } from '../common/context/node-context.ts'
+import type { StoreContext } from '../store/store-context.ts'
 import {
   leadershipOf,
   liveLeaderOf,
@@ -27,7 +27,7 @@ type NodeStatsSources = Omit<MeasuredNode, 'hasLeader'>
 export class NodeStats {
   readonly meters: Meters
   readonly history: MetricsHistory
-  private readonly context: NodeContext
+  private readonly context: StoreContext
   private readonly sources: NodeStatsSources
   private readonly leaders: LeadershipOptions
   private readonly overloadLog: OverloadLog
@@ -36,7 +36,7 @@ export class NodeStats {
   /** Since the last sample. */
   private lag = new Lag()
 
-  constructor(context: NodeContext, sources: NodeStatsSources) {
+  constructor(context: StoreContext, sources: NodeStatsSources) {
     const { self, meters } = context
     const { peers, store, requests } = sources
     this.context = context

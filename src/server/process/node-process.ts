@@ -13,7 +13,7 @@ import {
   type ServerInterceptor,
   type ServerOptions,
 } from '@grpc/grpc-js'
-import { openScratchFile } from '../common/scan-cache/scratch-ring.ts'
+import { openScratchFile } from '../store/scan-cache/scratch-ring.ts'
 import { messageOf } from '../../base/message-of.ts'
 import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
 import { realClock } from '../../base/real-time.ts'

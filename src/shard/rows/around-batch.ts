@@ -1,7 +1,7 @@
 /**
  * The large values that stay out of an engine batch: the heads that it replaces, if apply had only
  * their outlines (outlines.ts), and the many new values of a large transaction. The batch's writer
- * handles them a few at a time (server/common/indexes/batch-writer.ts).
+ * handles them a few at a time (server/store/indexes/batch-writer.ts).
  */
 import type { Timestamp } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import type { ScanCacheLimits } from '../../../src/config/memory.ts'
-import type { ScanCache } from '../../../src/server/common/scan-cache/scan-cache.ts'
+import type { ScanCache } from '../../../src/server/store/scan-cache/scan-cache.ts'
 import { NO_CACHE, type ListIndex } from '../../../src/shard/reads/index-listing.ts'
 import type { OrderedPage } from '../../../src/shard/reads/ordered-scan.ts'
 import type { File } from '../../../src/storage/file-system.ts'

@@ -16,7 +16,7 @@ import type { SeededRandom } from '../../../src/base/random.ts'
 import { tokenOf } from '../../../src/model/token.ts'
 import type { Config } from '../../../src/config/config.ts'
 import type { CpuLoad } from '../../../src/placement/scheduler/cpu-load.ts'
-import { openScratchFile } from '../../../src/server/common/scan-cache/scratch-ring.ts'
+import { openScratchFile } from '../../../src/server/store/scan-cache/scratch-ring.ts'
 import { joinCluster } from '../../../src/server/control/membership/join.ts'
 import {
   recoverPlacementIn,

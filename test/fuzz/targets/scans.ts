@@ -8,7 +8,7 @@ import {
   blockRowOf,
   decodeBlock,
   encodeBlock,
-} from '../../../src/server/common/scan-cache/block-rows.ts'
+} from '../../../src/server/store/scan-cache/block-rows.ts'
 import { decodeCount, decodeQuery } from '../../../src/server/gateway/codec/query-codec.ts'
 import { decodeIndexRow, IndexTable } from '../../../src/shard/rows/index-rows.ts'
 import { CHECKSUM_START, checksumOf, sumBytes, sumU32 } from '../../../src/versions/checksum.ts'

@@ -2,9 +2,9 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const VALUES = { tests: ['test/versions/indexes/index-query.test.ts'] }
-const ROWS = { tests: ['test/server/common/indexes/field-rows.test.ts'] }
-const BUILD = { tests: ['test/server/common/indexes/field-build.test.ts'] }
-const UPKEEP = { tests: ['test/server/common/indexes/field-upkeep.test.ts'] }
+const ROWS = { tests: ['test/server/store/indexes/field-rows.test.ts'] }
+const BUILD = { tests: ['test/server/store/indexes/field-build.test.ts'] }
+const UPKEEP = { tests: ['test/server/store/indexes/field-upkeep.test.ts'] }
 const QUERIES = { tests: ['test/server/store/replica/read/queries.test.ts'] }
 const TYPED = { tests: ['test/server/gateway/read/typed-queries.test.ts'] }
 const COST = { tests: ['test/server/store/replica/read/query-cost.test.ts'] }
@@ -48,7 +48,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'expired-rows-deleted-under-query',
       rule: 'expired rows stay for a running query',
-      where: 'src/server/common/indexes/expired-rows.ts',
+      where: 'src/server/store/indexes/expired-rows.ts',
       find: ', ...this.oldest.values()',
       put: '',
       caughtBy: COST,
@@ -56,7 +56,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'deleted-expired-rows-forgotten',
       rule: 'a restarted node refuses a query that needs deleted rows',
-      where: 'src/server/common/indexes/field-indexes.ts',
+      where: 'src/server/store/indexes/field-indexes.ts',
       find: 'await this.expired.load()',
       put: '',
       caughtBy: COST,
@@ -72,10 +72,10 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'retired-index-kept',
       rule: 'an index whose rows have a retired format is built again',
-      where: 'src/server/common/indexes/field-index.ts',
+      where: 'src/server/store/indexes/field-index.ts',
       find: 'isRetired || reader.bool()',
       put: '!isRetired && reader.bool()',
-      caughtBy: { tests: ['test/server/common/indexes/field-upkeep.test.ts'] },
+      caughtBy: { tests: ['test/server/store/indexes/field-upkeep.test.ts'] },
     },
     {
       name: 'integers-indexed-as-doubles',
@@ -144,7 +144,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'installed-large-document-not-indexed',
       rule: 'a large document of a snapshot gets its rows',
-      where: 'src/server/common/indexes/key-index.ts',
+      where: 'src/server/store/indexes/key-index.ts',
       find: '? key : headKeyOfLarge(key)',
       put: '? key : undefined',
       caughtBy: ROWS,
@@ -152,7 +152,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'field-indexes-not-loaded',
       rule: 'the log is replayed with the stored definitions',
-      where: 'src/server/common/indexes/field-indexes.ts',
+      where: 'src/server/store/indexes/field-indexes.ts',
       find: '    this.maintain(kept)\n',
       put: '',
       caughtBy: UPKEEP,
@@ -160,7 +160,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'field-index-used-before-built',
       rule: 'a query never reads an incomplete index',
-      where: 'src/server/common/indexes/field-index.ts',
+      where: 'src/server/store/indexes/field-index.ts',
       find: 'this.build === undefined && !this.isDropped',
       put: '!this.isDropped',
       caughtBy: BUILD,
@@ -168,7 +168,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'build-overtakes-earlier-batch',
       rule: 'a build waits for the batches that lack its rows',
-      where: 'src/server/common/indexes/builder.ts',
+      where: 'src/server/store/indexes/builder.ts',
       find: '    await earlierWrites()\n',
       put: '',
       caughtBy: BUILD,
@@ -176,7 +176,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'build-skips-large-documents',
       rule: 'a build reads large values',
-      where: 'src/server/common/indexes/builder.ts',
+      where: 'src/server/store/indexes/builder.ts',
       find: 'index.readsValues && index.lists(',
       put: '!index.readsValues && index.lists(',
       caughtBy: BUILD,
@@ -184,7 +184,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'dropped-index-complete-after-crash',
       rule: 'the engine records a drop before maintenance ends',
-      where: 'src/server/common/indexes/field-indexes.ts',
+      where: 'src/server/store/indexes/field-indexes.ts',
       find: '    await this.writeStates(dropped)\n',
       put: '',
       caughtBy: UPKEEP,
@@ -192,7 +192,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'older-map-drops-index',
       rule: 'a map that is older than an index does not drop it',
-      where: 'src/server/common/indexes/field-indexes.ts',
+      where: 'src/server/store/indexes/field-indexes.ts',
       find: 'since > mapVersion',
       put: 'since > mapVersion + Infinity',
       caughtBy: UPKEEP,

@@ -1,7 +1,7 @@
 /** The key index, and scans in key order across partitions. */
 import type { MutantGroup } from '../mutant.ts'
 
-const INDEX = { tests: ['test/server/common/indexes/key-index.test.ts'] }
+const INDEX = { tests: ['test/server/store/indexes/key-index.test.ts'] }
 const SCANS = { tests: ['test/server/gateway/read/ordered-scans.test.ts'] }
 
 export const KEY_INDEX: MutantGroup = {
@@ -50,7 +50,7 @@ export const KEY_INDEX: MutantGroup = {
     {
       name: 'index-used-before-built',
       rule: 'scans use the index only when it is complete',
-      where: 'src/server/common/indexes/key-index.ts',
+      where: 'src/server/store/indexes/key-index.ts',
       find: 'return this.isComplete && this.ruleOf',
       put: 'return this.ruleOf',
       caughtBy: INDEX,
@@ -58,7 +58,7 @@ export const KEY_INDEX: MutantGroup = {
     {
       name: 'index-complete-after-restart',
       rule: 'an interrupted build continues after a restart',
-      where: 'src/server/common/indexes/key-index.ts',
+      where: 'src/server/store/indexes/key-index.ts',
       find: '    this.isEnabled = true\n    this.build = readProgress(new ByteReader(state))\n',
       put: '    this.isEnabled = true\n',
       caughtBy: INDEX,
@@ -66,7 +66,7 @@ export const KEY_INDEX: MutantGroup = {
     {
       name: 'index-built-on-full-disk',
       rule: 'the build pauses before the disk reserve',
-      where: 'src/server/common/indexes/builder.ts',
+      where: 'src/server/store/indexes/builder.ts',
       find: 'heads.length > 0 && isDiskShort()',
       put: 'heads.length < 0 && isDiskShort()',
       caughtBy: INDEX,
@@ -74,7 +74,7 @@ export const KEY_INDEX: MutantGroup = {
     {
       name: 'sweep-deletes-live-rows',
       rule: 'a sweep deletes only index rows that have no head',
-      where: 'src/server/common/indexes/sweeper.ts',
+      where: 'src/server/store/indexes/sweeper.ts',
       find: 'if (value === undefined || needed?.has(',
       put: 'if (value === undefined || needed !== null || needed?.has(',
       caughtBy: INDEX,
@@ -82,7 +82,7 @@ export const KEY_INDEX: MutantGroup = {
     {
       name: 'reused-segment-not-swept',
       rule: 'index rows from before a restart are swept even if a replica has their segment',
-      where: 'src/server/common/indexes/key-index.ts',
+      where: 'src/server/store/indexes/key-index.ts',
       find: '    if (this.hasInheritedRows) this.staleMarks += 1\n',
       put: '    if (this.hasInheritedRows) this.staleMarks += 1\n    this.hasInheritedRows = false\n',
       caughtBy: INDEX,

@@ -1,8 +1,8 @@
 /** The rules that keep the cache of scanned rows equal to the engine. */
 import type { MutantGroup } from '../mutant.ts'
 
-const CACHE = { tests: ['test/server/common/scan-cache/scan-cache.test.ts'] }
-const READS = { tests: ['test/server/common/scan-cache/repeated-reads.test.ts'] }
+const CACHE = { tests: ['test/server/store/scan-cache/scan-cache.test.ts'] }
+const READS = { tests: ['test/server/store/scan-cache/repeated-reads.test.ts'] }
 const SIM = { sim: { workloads: ['ordered', 'collections'] } }
 
 export const SCAN_CACHE: MutantGroup = {
@@ -11,7 +11,7 @@ export const SCAN_CACHE: MutantGroup = {
     {
       name: 'cached-head-outlives-write',
       rule: 'a write of a head invalidates its copies in blocks',
-      where: 'src/server/common/scan-cache/scan-cache.ts',
+      where: 'src/server/store/scan-cache/scan-cache.ts',
       find: 'if (blocks.keyspaces.has(keyspace)) marks.mark(keyspace, key, time)',
       put: '',
       caughtBy: { ...CACHE, ...SIM },
@@ -19,7 +19,7 @@ export const SCAN_CACHE: MutantGroup = {
     {
       name: 'block-misses-index-row',
       rule: 'a block records the index rows that are put or deleted in its interval',
-      where: 'src/server/common/scan-cache/blocks.ts',
+      where: 'src/server/store/scan-cache/blocks.ts',
       find: '    block.changed.add(name)\n',
       put: '',
       caughtBy: { ...CACHE, ...SIM },
@@ -27,7 +27,7 @@ export const SCAN_CACHE: MutantGroup = {
     {
       name: 'blocks-outlive-deleted-heads',
       rule: 'a range deletion of heads empties the cache',
-      where: 'src/server/common/scan-cache/scan-cache.ts',
+      where: 'src/server/store/scan-cache/scan-cache.ts',
       find: 'isHeadKey(start) || isIndexKey(start)',
       put: 'isIndexKey(start)',
       caughtBy: CACHE,
@@ -35,7 +35,7 @@ export const SCAN_CACHE: MutantGroup = {
     {
       name: 'blocks-outlive-deleted-index',
       rule: 'a range deletion of index rows empties the cache',
-      where: 'src/server/common/scan-cache/scan-cache.ts',
+      where: 'src/server/store/scan-cache/scan-cache.ts',
       find: 'isHeadKey(start) || isIndexKey(start)',
       put: 'isHeadKey(start)',
       caughtBy: CACHE,
@@ -43,7 +43,7 @@ export const SCAN_CACHE: MutantGroup = {
     {
       name: 'page-reads-later-block',
       rule: 'a page uses no block from a later snapshot than its own',
-      where: 'src/server/common/scan-cache/cached-index.ts',
+      where: 'src/server/store/scan-cache/cached-index.ts',
       find: ' || block.time > this.time',
       put: '',
       caughtBy: CACHE,
@@ -51,7 +51,7 @@ export const SCAN_CACHE: MutantGroup = {
     {
       name: 'overtaken-block-stored',
       rule: 'no block is stored if an index row has changed since its snapshot',
-      where: 'src/server/common/scan-cache/cached-index.ts',
+      where: 'src/server/store/scan-cache/cached-index.ts',
       find: '    if (this.keyspace.lastChange > this.time) return\n',
       put: '',
       caughtBy: CACHE,
@@ -59,7 +59,7 @@ export const SCAN_CACHE: MutantGroup = {
     {
       name: 'block-covers-unread-row',
       rule: 'a block ends before the first row that it lacks',
-      where: 'src/server/common/scan-cache/cached-index.ts',
+      where: 'src/server/store/scan-cache/cached-index.ts',
       find: 'high: next ?? high',
       put: 'high',
       caughtBy: CACHE,
@@ -67,7 +67,7 @@ export const SCAN_CACHE: MutantGroup = {
     {
       name: 'damaged-block-used',
       rule: 'a block is used only if the file returns the bytes that were written',
-      where: 'src/server/common/scan-cache/scratch-ring.ts',
+      where: 'src/server/store/scan-cache/scratch-ring.ts',
       find: 'if (crc32c(piece) === extent.checksum) ',
       put: '',
       caughtBy: CACHE,
@@ -75,7 +75,7 @@ export const SCAN_CACHE: MutantGroup = {
     {
       name: 'head-cached-under-leftover-row',
       rule: 'a block has a document only under an index row that the document needs',
-      where: 'src/server/common/scan-cache/cached-index.ts',
+      where: 'src/server/store/scan-cache/cached-index.ts',
       find: 'isHeadOf?.(row, row.fetched!) ?? true',
       put: 'true',
       caughtBy: READS,

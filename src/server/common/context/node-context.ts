@@ -11,8 +11,6 @@ import type { ApplyLimits } from '../../../shard/evaluation/apply-limits.ts'
 import type { Engine } from '../../../storage/engine.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { Pools } from '../../flow/memory/pools.ts'
-import type { KeyIndex } from '../indexes/key-index.ts'
-import type { ScanCache } from '../scan-cache/scan-cache.ts'
 import type { NodeEnvironment } from './environment.ts'
 import type { NodeLoad } from '../../flow/signals/node-load.ts'
 import { type Pacer } from '../../flow/scheduling/pacer.ts'
@@ -35,8 +33,6 @@ export interface NodeContext extends NodeEnvironment {
   /** `rawEngine` for background work. */
   readonly rawBackgroundEngine: Engine
   readonly work: WorkScheduler
-  readonly keyIndex: KeyIndex
-  readonly scanCache: ScanCache
   readonly transport: Transport
   readonly meters: Meters
   readonly ticker: Ticker

@@ -98,7 +98,7 @@ export class ClusterMembership {
         await context.saveVersion(version)
         // Software that would not maintain the key index now refuses the directory.
         if (version.number < context.release.oldestServed) return
-        context.keyIndex.enable()
+        dependencies.store.keyIndex.enable()
         dependencies.maintenance.index.tick()
       },
     })

@@ -46,7 +46,7 @@ import { decodeMeta } from '../../../shard/state/meta-row.ts'
 import type { Row } from '../../../storage/engine.ts'
 import type { LogItem } from '../../../storage/raft-log.ts'
 import { WriteBatch } from '../../../storage/write-batch.ts'
-import type { NodeContext } from '../../common/context/node-context.ts'
+import type { StoreContext } from '../store-context.ts'
 import { checkShardLog, logOfShardMissing, rowsOfShardMissing } from '../multiraft/log-check.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import { TableReader } from '../multiraft/table-reader.ts'
@@ -76,7 +76,7 @@ export const CREATING_MESSAGE_TYPES: ReadonlySet<MessageType> = new Set([
   'MsgVote',
 ])
 
-export interface ReplicaLifecycleOptions extends NodeContext, RaftCoreOptions {
+export interface ReplicaLifecycleOptions extends StoreContext, RaftCoreOptions {
   readonly driver: RaftDriver
   readonly deleted: RangesDeleted
 }

@@ -31,11 +31,11 @@ import {
   LOG_ALLOWANCE_FACTOR,
   type Resources,
 } from '../../common/context/environment.ts'
-import type { NodeContext } from '../../common/context/node-context.ts'
+import type { StoreContext } from '../store-context.ts'
 import type { PlacementReplica } from '../placement/placement-replica.ts'
 import { decodePlacementRow, PLACEMENT_ROW_KEY } from '../placement/placement-row.ts'
-import type { KeyIndex } from '../../common/indexes/key-index.ts'
-import type { RowOwner } from '../../common/indexes/sweeper.ts'
+import type { KeyIndex } from '../indexes/key-index.ts'
+import type { RowOwner } from '../indexes/sweeper.ts'
 import { checkLogEnd } from '../multiraft/log-check.ts'
 import { LogTruncator } from '../multiraft/log-truncator.ts'
 import { CommitBacklog } from '../../common/calls/commit-backlog.ts'
@@ -97,7 +97,7 @@ export class Store extends Replicas implements ReplicaOwner {
   private readonly placementLifecycle: PlacementLifecycle
   private restored = false
 
-  constructor(context: NodeContext, dependencies: StoreDependencies) {
+  constructor(context: StoreContext, dependencies: StoreDependencies) {
     const { self, config, cluster, clock: monotonic, raftLog, release, resources } = context
     const { peers, driver, conditions, emit, propose } = dependencies
     super(driver)
@@ -185,7 +185,7 @@ export class Store extends Replicas implements ReplicaOwner {
   }
 
   private createSender(
-    context: NodeContext,
+    context: StoreContext,
     peers: StoreDependencies['peers'],
     catchUps: CatchUps,
   ): SnapshotSender {
@@ -204,7 +204,7 @@ export class Store extends Replicas implements ReplicaOwner {
     })
   }
 
-  private createTransferLog(context: NodeContext, catchUps: CatchUps): TransferLog {
+  private createTransferLog(context: StoreContext, catchUps: CatchUps): TransferLog {
     const { config, resources, logAllowance } = context
     return new TransferLog({
       ...context,

@@ -26,7 +26,7 @@ import { partOfGarbageList } from '../../../shard/state/garbage-lists.ts'
 import { shardTableBounds, underShard, type KeyBounds } from '../../../shard/rows/keys.ts'
 import { rangeAfter, rowBytes, type Row } from '../../../storage/engine.ts'
 import { WriteBatch } from '../../../storage/write-batch.ts'
-import type { NodeContext } from '../../common/context/node-context.ts'
+import type { StoreContext } from '../store-context.ts'
 import { KEYS_PER_READ } from '../replica/read/engine-rows.ts'
 import { GcPoints, type GcPointsOptions } from '../replica/gc-points.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
@@ -75,7 +75,7 @@ interface Page {
 
 export interface GcWorkerOptions
   extends
-    Pick<NodeContext, 'engine' | 'keyIndex' | 'scheduler' | 'pacer' | 'fatal'>,
+    Pick<StoreContext, 'engine' | 'keyIndex' | 'scheduler' | 'pacer' | 'fatal'>,
     GcPointsOptions {
   readonly replicaOf: (shard: ShardId) => KvReplica | undefined
   /** Called when the shard's state machine has rows for the next engine batch. */

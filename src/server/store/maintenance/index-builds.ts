@@ -3,7 +3,7 @@ import { PLACEMENT_SHARD, type NodeId } from '../../../base/ids.ts'
 import type { NodeMeasures } from '../../../metrics/measures.ts'
 import type { ReplicaAlarm } from '../../../net/peer/check-codec.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
-import type { IndexDefinition } from '../../common/indexes/field-index.ts'
+import type { IndexDefinition } from '../indexes/field-index.ts'
 import type { IndexWorker } from './index-worker.ts'
 
 export interface DefinedIndex {

@@ -7,7 +7,7 @@
  */
 import type { NodeId } from '../../../base/ids.ts'
 import { inTime } from '../../../base/sleep.ts'
-import type { NodeContext } from '../../common/context/node-context.ts'
+import type { StoreContext } from '../store-context.ts'
 import type { Peers } from '../../common/peers/peers.ts'
 import type { Store } from '../lifecycle/store.ts'
 import { definedIndexes, type DefinedIndex } from './index-builds.ts'
@@ -18,7 +18,7 @@ const POLL = { peers: 4, everyMs: 1_000 }
 const GRACE = { share: 0.5, minMs: 1_000 }
 
 export interface IndexLagOptions extends Pick<
-  NodeContext,
+  StoreContext,
   'self' | 'cluster' | 'keyIndex' | 'clock' | 'scheduler' | 'transport'
 > {
   readonly store: Pick<Store, 'replicas'>

@@ -10,12 +10,12 @@ import type { Keyspace } from '../../../placement/state/keyspaces.ts'
 import type { KeyBounds } from '../../../shard/rows/keys.ts'
 import type { IndexVerifier } from '../check/range-digests.ts'
 import { diskReserveOf } from '../../common/context/environment.ts'
-import type { NodeContext } from '../../common/context/node-context.ts'
-import { IndexBuilder } from '../../common/indexes/builder.ts'
-import { hasRowsOf } from '../../common/indexes/check.ts'
-import type { IndexDefinition } from '../../common/indexes/field-index.ts'
-import type { LocalIndex } from '../../common/indexes/local-index.ts'
-import { sweepIndex, type RowOwner } from '../../common/indexes/sweeper.ts'
+import type { StoreContext } from '../store-context.ts'
+import { IndexBuilder } from '../indexes/builder.ts'
+import { hasRowsOf } from '../indexes/check.ts'
+import type { IndexDefinition } from '../indexes/field-index.ts'
+import type { LocalIndex } from '../indexes/local-index.ts'
+import { sweepIndex, type RowOwner } from '../indexes/sweeper.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Store } from '../lifecycle/store.ts'
 
@@ -35,7 +35,7 @@ const PROBE_ROWS = 1000
 export type IndexedStore = Pick<Store, 'replica' | 'replicas' | 'rowOwners' | 'retireSegment'>
 
 export class IndexWorker {
-  private readonly context: NodeContext
+  private readonly context: StoreContext
   private readonly store: IndexedStore
   private readonly driver: Pick<RaftDriver, 'markDirty' | 'pump'>
   private readonly builder: IndexBuilder
@@ -49,7 +49,7 @@ export class IndexWorker {
   /** Monotonic time before which no sweep is repeated, and no thorough one starts. */
   private restUntilMs = 0
 
-  constructor(context: NodeContext, store: IndexedStore, driver: IndexWorker['driver']) {
+  constructor(context: StoreContext, store: IndexedStore, driver: IndexWorker['driver']) {
     this.context = context
     this.store = store
     this.driver = driver

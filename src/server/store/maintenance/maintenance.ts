@@ -7,7 +7,7 @@
 import type { ShardId } from '../../../base/ids.ts'
 import { RangeDigests } from '../check/range-digests.ts'
 import { ReplicaChecks } from '../check/replica-checks.ts'
-import type { NodeContext } from '../../common/context/node-context.ts'
+import type { StoreContext } from '../store-context.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Peers } from '../../common/peers/peers.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
@@ -39,7 +39,7 @@ export class Maintenance {
   private readonly compactions: Compactions
   private readonly purge: KeyspacePurge
 
-  constructor(context: NodeContext, { peers, driver, store, router }: MaintenanceDependencies) {
+  constructor(context: StoreContext, { peers, driver, store, router }: MaintenanceDependencies) {
     const { config, cluster, engine, log } = context
     const replicaOf = (shard: ShardId): KvReplica | undefined => store.replica(shard)
     const replicas = (): IterableIterator<KvReplica> => store.replicas()

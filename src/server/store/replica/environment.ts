@@ -8,7 +8,7 @@ import type { Transport } from '../../../net/peer/transport.ts'
 import type { ShardMachine } from '../../../shard/machine.ts'
 import type { OpenCounts } from '../../../shard/reads/known-positions.ts'
 import type { CommitBacklog } from '../../common/calls/commit-backlog.ts'
-import { type NodeContext } from '../../common/context/node-context.ts'
+import type { StoreContext } from '../store-context.ts'
 import type { LogTruncator } from '../multiraft/log-truncator.ts'
 import type { HeadLoads } from './read/head-loads.ts'
 import type { HotKeys } from './hot-keys.ts'
@@ -36,12 +36,12 @@ export interface OutgoingSnapshots {
 }
 
 export interface ReplicaEnvironment extends Pick<
-  NodeContext,
+  StoreContext,
   'self' | 'engines' | 'keyIndex' | 'scheduler' | 'pools' | 'meters' | 'applyLimits'
 > {
   /** Its reads are scheduled as pages. */
-  readonly engine: NodeContext['engine']
-  readonly scanCache: Pick<NodeContext['scanCache'], 'open'>
+  readonly engine: StoreContext['engine']
+  readonly scanCache: Pick<StoreContext['scanCache'], 'open'>
   readonly transport: Pick<Transport, 'sendStoredHeads'>
   readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>

@@ -32,7 +32,7 @@ import { decodeMeta } from '../../../shard/state/meta-row.ts'
 import { decodeChunk, metaUnder, replicaRanges } from '../../../shard/snapshot.ts'
 import type { ShardLog } from '../../../storage/shard-log.ts'
 import { WriteBatch } from '../../../storage/write-batch.ts'
-import type { NodeContext } from '../../common/context/node-context.ts'
+import type { StoreContext } from '../store-context.ts'
 import { decodePlacementRow } from '../placement/placement-row.ts'
 import type { Replica } from '../multiraft/replica.ts'
 import {
@@ -88,7 +88,7 @@ interface PartialTransfer {
 
 export interface SnapshotReceiverOptions
   extends
-    Pick<NodeContext, 'engine' | 'keyIndex' | 'clock' | 'random' | 'meters' | 'transport' | 'log'>,
+    Pick<StoreContext, 'engine' | 'keyIndex' | 'clock' | 'random' | 'meters' | 'transport' | 'log'>,
     IncomingOptions {
   readonly room: DiskRoom
   readonly deleted: RangesDeleted

@@ -25,7 +25,7 @@ import type {
 } from '../../../../src/server/common/calls/calls.ts'
 import { CommitBacklog } from '../../../../src/server/common/calls/commit-backlog.ts'
 import type { NodeConditions } from '../../../../src/server/store/replica/node-conditions.ts'
-import { KeyIndex } from '../../../../src/server/common/indexes/key-index.ts'
+import { KeyIndex } from '../../../../src/server/store/indexes/key-index.ts'
 import type { ReplicaEnvironment } from '../../../../src/server/store/replica/environment.ts'
 import { HeadLoads } from '../../../../src/server/store/replica/read/head-loads.ts'
 import { IntentMemory } from '../../../../src/server/store/replica/limits/intent-memory.ts'

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { SeededRandom } from '../../../../src/base/random.ts'
-import { ScanCache } from '../../../../src/server/common/scan-cache/scan-cache.ts'
+import { ScanCache } from '../../../../src/server/store/scan-cache/scan-cache.ts'
 import {
   openScratchFile,
   ScratchRing,
-} from '../../../../src/server/common/scan-cache/scratch-ring.ts'
+} from '../../../../src/server/store/scan-cache/scratch-ring.ts'
 import { rowsOf } from '../../../../src/server/store/replica/read/scan-page.ts'
 import { IndexTable } from '../../../../src/shard/rows/index-rows.ts'
 import { headKey, tableBounds } from '../../../../src/shard/rows/keys.ts'
