@@ -5,7 +5,7 @@
  * change.
  */
 import { maxSkewMicros } from '../base/clock-skew.ts'
-import type { WriteEvaluator } from '../shard/evaluation/entry-context.ts'
+import type { OlderWriteEvaluator } from '../shard/evaluation/entry-context.ts'
 import { mayHaveExpired } from '../versions/deletions.ts'
 import { evaluateWrite } from '../versions/evaluate.ts'
 import { WRITE_RULES } from '../versions/write-rules.ts'
@@ -15,7 +15,6 @@ import { byEvaluation } from '../versions/evaluation-rules.ts'
 const never = (): boolean => false
 const none = (): undefined => undefined
 
-/** For an entry of the newest evaluation version, these are `WRITE_RULES` unchanged. */
 export const writeRulesOf = byEvaluation(WRITE_RULES, {
   respectsDeletions: { missesExpiry: never, recreationMissed: none, undoesDeletion: never },
   deletesExpiredPuts: { withExpiredPutAsDelete: (input) => input },
@@ -29,8 +28,7 @@ export const writeRulesOf = byEvaluation(WRITE_RULES, {
   keepsHiddenExpiry: { missesHiddenExpiry: never, mayWinOverExpiry: never },
 })
 
-/** Evaluates a put or delete of any release that is not an offline write. */
-export const evaluateLoggedWrite: WriteEvaluator = (input, write, limits) => {
+export const evaluateOlderWrite: OlderWriteEvaluator = (input, write, limits) => {
   const { evaluation } = input
   const rules = writeRulesOf(evaluation)
   if (write.ownDots.length === 0) return evaluateWrite(input, rules)

@@ -54,7 +54,7 @@ import { DroppedKeyspaces } from './state/dropped-keyspaces.ts'
 import {
   EntryContext,
   type ReleasedLocks,
-  type WriteEvaluator,
+  type OlderWriteEvaluator,
 } from './evaluation/entry-context.ts'
 import type { Garbage } from './state/garbage.ts'
 import type { HeadEntry } from './state/head-entry.ts'
@@ -130,7 +130,7 @@ const LOADED_TABLES = ['prepared', 'outcomes', 'marks', 'conflicts'] as const
 
 export class ShardMachine {
   private readonly state: ShardState
-  private readonly evaluateWrite: WriteEvaluator
+  private readonly evaluateOlderWrite: OlderWriteEvaluator
   /** The work of the last call of `apply` (evaluation/apply-limits.ts). */
   lastWork = 0
   /** Bytes that entries have rewritten since the last `stage`, also in prepare records. */
@@ -143,13 +143,17 @@ export class ShardMachine {
   /** The entry that has paused. */
   private run: EntryRun | undefined
 
-  private constructor(state: ShardState, evaluateWrite: WriteEvaluator) {
+  private constructor(state: ShardState, evaluateOlderWrite: OlderWriteEvaluator) {
     this.state = state
-    this.evaluateWrite = evaluateWrite
+    this.evaluateOlderWrite = evaluateOlderWrite
   }
 
   /** Creates an empty shard. It exists on disk once the batch of its first `stage` is written. */
-  static empty(shard: NewShard, caches: HeadCacheBudget, evaluate: WriteEvaluator): ShardMachine {
+  static empty(
+    shard: NewShard,
+    caches: HeadCacheBudget,
+    evaluateOlderWrite: OlderWriteEvaluator,
+  ): ShardMachine {
     const meta: MetaRow = {
       ...shard,
       lastTimestamp: NEVER,
@@ -166,7 +170,7 @@ export class ShardMachine {
       large: undefined,
       listedSince: NEVER,
     }
-    return new ShardMachine(new ShardState(meta, caches), evaluate)
+    return new ShardMachine(new ShardState(meta, caches), evaluateOlderWrite)
   }
 
   /** The engine key ranges to read completely, in this order, for `load`. */
@@ -189,9 +193,9 @@ export class ShardMachine {
     meta: Uint8Array,
     tables: readonly (readonly Row[])[],
     caches: HeadCacheBudget,
-    evaluate: WriteEvaluator,
+    evaluateOlderWrite: OlderWriteEvaluator,
   ): ShardMachine {
-    const machine = new ShardMachine(new ShardState(decodeMeta(meta), caches), evaluate)
+    const machine = new ShardMachine(new ShardState(decodeMeta(meta), caches), evaluateOlderWrite)
     const { state } = machine
     const [prepared = [], outcomes = [], marks = [], conflicts = []] = tables
     for (const record of state.preparedRows.load(prepared, state.incarnation)) {
@@ -530,7 +534,7 @@ export class ShardMachine {
     if (batch.readBound > state.readBound) state.readBound = batch.readBound
     this.advance(index, term)
     const child =
-      context.split && new ShardMachine(splitOff(context, context.split), this.evaluateWrite)
+      context.split && new ShardMachine(splitOff(context, context.split), this.evaluateOlderWrite)
     this.rewrittenBytes += context.producedBytes
     const { released, logged: conflicts } = context
     return { kind: 'applied', replies, released, conflicts, child }
@@ -559,7 +563,7 @@ export class ShardMachine {
       this.fetched,
       keptBytes,
     )
-    return new EntryRun(new EntryContext(state, batch, index, rows, this.evaluateWrite))
+    return new EntryRun(new EntryContext(state, batch, index, rows, this.evaluateOlderWrite))
   }
 
   private keeps(bytes: number, { keptBytes }: ApplyLimits): boolean {

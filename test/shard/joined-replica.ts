@@ -9,7 +9,7 @@ import { ExportSearches } from '../../src/server/store/replica/read/export-searc
 import { rowsOf } from '../../src/server/store/replica/read/scan-page.ts'
 import { NO_LIMITS, type ApplyWait } from '../../src/shard/evaluation/apply-limits.ts'
 import type { IndexWriter } from '../../src/shard/rows/index-writer.ts'
-import { evaluateLoggedWrite } from '../../src/migrations/older-writes.ts'
+import { evaluateOlderWrite } from '../../src/migrations/older-writes.ts'
 import { ShardMachine, type AppliedEntry } from '../../src/shard/machine.ts'
 import type { Batch } from '../../src/shard/messages/command.ts'
 import type { CommandReply, ReadRow } from '../../src/shard/messages/request.ts'
@@ -56,7 +56,7 @@ export class JoinedReplica {
     this.machine = ShardMachine.empty(
       { ...shard, ...position },
       new HeadCacheBudget(cacheBytes),
-      evaluateLoggedWrite,
+      evaluateOlderWrite,
     )
     this.machine.storeLargeAs(large)
   }
@@ -119,7 +119,7 @@ export class JoinedReplica {
       meta,
       tables,
       new HeadCacheBudget(this.cacheBytes),
-      evaluateLoggedWrite,
+      evaluateOlderWrite,
     )
   }
 

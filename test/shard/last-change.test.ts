@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
-import { evaluateLoggedWrite } from '../../src/migrations/older-writes.ts'
+import { evaluateOlderWrite } from '../../src/migrations/older-writes.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
 import { TimedCounts } from '../../src/shard/state/usage.ts'
 import { operationId, put, TestShard, write } from './replica.ts'
@@ -16,7 +16,7 @@ describe('the last change of a shard', () => {
       machine.metaBytes(),
       [],
       machine.internals.heads.budget,
-      evaluateLoggedWrite,
+      evaluateOlderWrite,
     )
     for (const each of [machine, restarted]) assert.equal(each.lastChangeBy(timestamp(2 * at)), at)
   })

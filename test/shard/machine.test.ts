@@ -6,7 +6,7 @@ import { decodeConflict } from '../../src/shard/rows/conflict-codec.ts'
 import { keyspaceBounds, metaKey, shardTableBounds } from '../../src/shard/rows/keys.ts'
 import { decodeMeta, versionRanges } from '../../src/shard/state/meta-row.ts'
 import { decodeChunk, encodeChunk, metaUnder, replicaRanges } from '../../src/shard/snapshot.ts'
-import { evaluateLoggedWrite } from '../../src/migrations/older-writes.ts'
+import { evaluateOlderWrite } from '../../src/migrations/older-writes.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
 import { HeadCacheBudget } from '../../src/shard/state/head-cache-budget.ts'
 import { MalformedBytes } from '../../src/base/bytes.ts'
@@ -723,7 +723,7 @@ describe('shard machine', () => {
         copy.get(metaKey(SHARD))!,
         tables,
         budget,
-        evaluateLoggedWrite,
+        evaluateOlderWrite,
       )
       assert.equal(installed.segment, fresh)
       assert.equal(stateDigest(installed), stateDigest(shard.machine))

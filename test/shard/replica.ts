@@ -40,7 +40,7 @@ import {
   targetOf,
   type LargeFormat,
 } from '../../src/shard/rows/large-rows.ts'
-import { evaluateLoggedWrite } from '../../src/migrations/older-writes.ts'
+import { evaluateOlderWrite } from '../../src/migrations/older-writes.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
 import type { ConfirmResult } from '../../src/shard/reads/confirm.ts'
 import type { PointsResult } from '../../src/shard/reads/reads.ts'
@@ -244,7 +244,7 @@ export class TestReplica {
         appliedTerm: 0,
       },
       this.budget,
-      evaluateLoggedWrite,
+      evaluateOlderWrite,
     )
     this.flush()
   }
@@ -302,7 +302,7 @@ export class TestReplica {
       this.engine.get(metaKey(shard))!,
       tables,
       replica.budget,
-      evaluateLoggedWrite,
+      evaluateOlderWrite,
     )
     return replica
   }

@@ -16,8 +16,8 @@ import { tokenOf } from '../../model/token.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import type { LockHolder, Footprint } from '../../txn/locks.ts'
 import type { DetectedConflict, PrepareRecord, Rejection } from '../../txn/types.ts'
-import { rulesOf, type EvaluationRules } from '../../versions/evaluation-rules.ts'
-import type { Evaluation } from '../../versions/evaluate.ts'
+import { NEWEST_RULES, rulesOf, type EvaluationRules } from '../../versions/evaluation-rules.ts'
+import { evaluateWrite, type Evaluation } from '../../versions/evaluate.ts'
 import type { WriteInput } from '../../versions/write-input.ts'
 import type { AnyVersion } from '../../versions/outline.ts'
 import type { PrunedPage } from '../../versions/version.ts'
@@ -53,10 +53,10 @@ export interface PlannedSplit {
 }
 
 /**
- * Evaluates a put or delete that is not an offline write. Today's entries need only
- * versions/evaluate.ts, but the node supplies a function that also knows those of older releases.
+ * Evaluates a put or delete of an older evaluation version, or one with own dots. The node supplies
+ * it, because it is in src/migrations/.
  */
-export type WriteEvaluator = (
+export type OlderWriteEvaluator = (
   input: WriteInput,
   write: OperationOf<'put' | 'delete'>,
   limits: Batch['limits'],
@@ -67,7 +67,6 @@ export class EntryContext {
   readonly batch: Batch
   /** The rules of the entry's evaluation version. */
   readonly evaluation: EvaluationRules
-  readonly evaluateWrite: WriteEvaluator
   readonly index: number
   readonly rows: EntryRows
   readonly released: ReleasedLocks[] = []
@@ -99,21 +98,29 @@ export class EntryContext {
   private edited: Set<HeadEntry> | undefined = undefined
   /** The head cache's change counter at the start of the entry. */
   private readonly changeCounterAtStart: number
+  private readonly evaluateOlderWrite: OlderWriteEvaluator
 
   constructor(
     state: ShardState,
     batch: Batch,
     index: number,
     rows: EntryRows,
-    evaluateWrite: WriteEvaluator,
+    evaluateOlderWrite: OlderWriteEvaluator,
   ) {
     this.state = state
     this.batch = batch
     this.evaluation = rulesOf(batch.evaluationVersion)
-    this.evaluateWrite = evaluateWrite
+    this.evaluateOlderWrite = evaluateOlderWrite
     this.index = index
     this.rows = rows
     this.changeCounterAtStart = state.heads.changeCounter
+  }
+
+  /** Evaluates a put or delete that is not an offline write, by the rules of this entry. */
+  evaluateWrite(input: WriteInput, write: OperationOf<'put' | 'delete'>): Evaluation {
+    return this.evaluation === NEWEST_RULES && write.ownDots.length === 0
+      ? evaluateWrite(input)
+      : this.evaluateOlderWrite(input, write, this.batch.limits)
   }
 
   /**

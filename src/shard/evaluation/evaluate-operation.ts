@@ -208,7 +208,7 @@ export function evaluateCompared(
   }
   let result = withRecordEnd(
     input,
-    offline ? evaluateOffline(input, offline) : context.evaluateWrite(input, write, batch.limits),
+    offline ? evaluateOffline(input, offline) : context.evaluateWrite(input, write),
   )
   if (offline) context.baseBytes += context.liveBytes(entry)
   let builtOnExpiry = NEVER
@@ -220,7 +220,7 @@ export function evaluateCompared(
       base === 'gone' ? undefined : context.supersededAt(entry, base.timestamp)
     const headFollowsBase = tentative === undefined && baseSupersededAt === current!.timestamp
     input = { ...input, base, headFollowsBase, baseSupersededAt }
-    result = withRecordEnd(input, context.evaluateWrite(input, write, batch.limits))
+    result = withRecordEnd(input, context.evaluateWrite(input, write))
   }
   return recorded(context, write, entry, tentative, input, result, builtOnExpiry)
 }

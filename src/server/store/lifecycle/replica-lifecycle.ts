@@ -37,7 +37,7 @@ import {
   type Descriptor,
   type TokenRange,
 } from '../../../shard/descriptor.ts'
-import { evaluateLoggedWrite } from '../../../migrations/older-writes.ts'
+import { evaluateOlderWrite } from '../../../migrations/older-writes.ts'
 import { ShardMachine } from '../../../shard/machine.ts'
 import { confStateOf } from '../../../shard/membership.ts'
 import { metaKey, shardTableBounds } from '../../../shard/rows/keys.ts'
@@ -212,7 +212,7 @@ export class ReplicaLifecycle {
     const bounds = ShardMachine.loadBounds(shard, segmentId)
     const rows: (readonly Row[])[] = []
     for (const [at, table] of tables.entries()) rows.push(await table.rowsOf(bounds[at]!))
-    const machine = ShardMachine.load(meta, rows, this.caches, evaluateLoggedWrite)
+    const machine = ShardMachine.load(meta, rows, this.caches, evaluateOlderWrite)
     if (log === undefined) {
       const { appliedIndex } = machine
       if (isInitial(descriptor) && appliedIndex > INITIAL_POSITION.index) {
@@ -353,7 +353,7 @@ export class ReplicaLifecycle {
     const meta = await convertToReplacement(engine, shard, replacement, at)
     const bounds = ShardMachine.loadBounds(replacement.shard, decodeMeta(meta).segment)
     const tables = await Promise.all(bounds.map((range) => engine.iterate(range)))
-    const machine = ShardMachine.load(meta, tables, this.caches, evaluateLoggedWrite)
+    const machine = ShardMachine.load(meta, tables, this.caches, evaluateOlderWrite)
     assert(
       machine.appliedIndex === appliedIndex,
       () => `the replacement of shard ${shard} lacks applied entries`,
@@ -472,7 +472,7 @@ export class ReplicaLifecycle {
     const { descriptor, segment: segmentId } = decodeMeta(meta)
     const bounds = ShardMachine.loadBounds(descriptor.shard, segmentId)
     const tables = await Promise.all(bounds.map((range) => this.options.engine.iterate(range)))
-    return this.newReplica(core, ShardMachine.load(meta, tables, this.caches, evaluateLoggedWrite))
+    return this.newReplica(core, ShardMachine.load(meta, tables, this.caches, evaluateOlderWrite))
   }
 
   /**
@@ -534,7 +534,7 @@ export class ReplicaLifecycle {
     const { index: appliedIndex, term: appliedTerm } = applied
     const segmentId = this.newSegment()
     const initial = { segment: segmentId, descriptor, confState, appliedIndex, appliedTerm }
-    return ShardMachine.empty(initial, this.caches, evaluateLoggedWrite)
+    return ShardMachine.empty(initial, this.caches, evaluateOlderWrite)
   }
 
   private localReplicaId({ descriptor }: ShardMachine): ReplicaId {
