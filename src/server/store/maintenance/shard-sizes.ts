@@ -12,7 +12,7 @@
 import type { ShardId } from '../../../base/ids.ts'
 import { keyspaceBounds, type KeyBounds } from '../../../shard/rows/keys.ts'
 import { versionRanges } from '../../../shard/state/meta-row.ts'
-import { storedBytes, usesNothing, type KeyspaceUse } from '../../../shard/state/usage.ts'
+import { storedBytes, usesNothing } from '../../../shard/state/usage.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import { hasLargeValues, fractionAbove, spanOf, type SizeReader } from '../replica/split-share.ts'
 
