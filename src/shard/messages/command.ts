@@ -338,4 +338,4 @@ export interface Batch {
  * The newest version of the rules by which commands are evaluated (versions/evaluation-rules.ts).
  * An entry with a newer version stops the node with upgrade instructions.
  */
-export const EVALUATION_VERSION = 12
+export const EVALUATION_VERSION = 13
