@@ -13,7 +13,7 @@ from typing import Any
 
 from .errors import RingKvError
 from .results import Row, row_of
-from .values import Json, Key, camel_case
+from .values import Json, Key
 
 # The rows of a listing's page. Other pages grow to it while skipping, to outrun the writers.
 _PAGE_ROWS_MAX = 10_000
@@ -59,8 +59,7 @@ class QueryIteration:
             if is_unbounded and any(map(self._is_written, rows)):
                 self._remaining = {row.key for row, _ in self._listing()}
             skipped = len(page["rows"]) - len(rows)
-            # A page of a node before 0.17.0 can have a document twice.
-            yield from (row for row in rows if row.key not in self._seen)
+            yield from rows
             if (cursor := page["cursor"]) is None:
                 break
         if self._read_at != self._started_at:
@@ -93,17 +92,13 @@ class QueryIteration:
                 return
 
     def _page(self, **parameters: Any) -> Json:
-        """Nodes before 0.17.0 know neither `existing_at` nor `at`."""
         existing_at = self._started_at if self._omits_created else 0
         try:
             page = self._fetch(**parameters, existing_at=existing_at or None)
         except RingKvError as error:
-            if existing_at and (error.code == "SNAPSHOT_TOO_OLD" or _lacks(error, "existing_at")):
-                self._omits_created = False
-            elif _lacks(error, "at"):
-                del parameters["at"]
-            else:
+            if not existing_at or error.code != "SNAPSHOT_TOO_OLD":
                 raise
+            self._omits_created = False
             return self._page(**parameters)
         self._read_at = page["readAt"]
         return page
@@ -119,9 +114,3 @@ class QueryIteration:
 
     def _is_written(self, row: Row) -> bool:
         return (row.timestamp or 0) > self._started_at
-
-
-def _lacks(error: RingKvError, parameter: str) -> bool:
-    """Whether the node does not know this parameter."""
-    unknown = f'"{camel_case(parameter)}" is not known'
-    return error.code == "INVALID_ARGUMENT" and unknown in error.problem["detail"]

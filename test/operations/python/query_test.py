@@ -33,11 +33,6 @@ def without_history(parameters):
         raise refusal("SNAPSHOT_TOO_OLD")
 
 
-def as_older_node(parameters):
-    for name in {"at", "existingAt"} & set(parameters):
-        raise refusal("INVALID_ARGUMENT", f'the query: "{name}" is not known')
-
-
 class Queries(unittest.TestCase):
     rounds = 0
 
@@ -66,9 +61,8 @@ class Queries(unittest.TestCase):
 
     def test_the_results_are_those_of_a_model_whatever_the_loop_writes(self):
         draw = random.Random(3)
-        nodes = [Client.before, without_history, as_older_node]
         for turn in range(12):
-            self.kv.before = nodes[turn % 3]
+            self.kv.before = Client.before if turn % 3 == 0 else without_history
             keys = self.fill(8)
             limit = draw.choice([None, None, 8, 3])
             options = {"reverse": turn % 2 == 1, "keys_only": turn % 4 == 3, "limit": limit}
