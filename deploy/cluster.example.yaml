@@ -8,7 +8,7 @@
 
 cluster:
   name: example # nodes of clusters with different names reject each other
-  version: 0.17.0 # the release to run; "ringkv-deploy upgrade" changes it
+  version: 0.18.0 # the release to run; "ringkv-deploy upgrade" changes it
   # replicas: 3                # replicas of each shard, on different hosts; see "kvctl cluster replicas"
   # shards: 12                 # initial shards, by default the fewest that spread evenly
   # security: secure           # mTLS and an audit log; "insecure" works on loopback addresses only

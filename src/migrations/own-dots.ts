@@ -3,8 +3,8 @@
  * _own dots_, the ascending counters of its actor's edits since that context. The last one is the
  * write's dot. The clock shows whether the edit is stored already, and history has its base.
  *
- * Gateways refuse such a write, but logs have them, and a gateway of 0.16.0 may forward one. The
- * results must never change, nor the messages, which abort records store (txn/stored-messages.ts).
+ * Gateways refuse such a write, but logs have them. The results must never change, nor the
+ * messages, which abort records store (txn/stored-messages.ts).
  */
 import { NEVER } from '../base/ids.ts'
 import { actorProblem } from '../versions/actor.ts'

@@ -248,16 +248,16 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   ListImports: { imports: [] },
   ListSymptoms: {},
   ShowVersion: {
-    version: 15,
-    software: '0.16.0',
+    version: 16,
+    software: '0.17.0',
     held: true,
-    reachable: 15,
+    reachable: 16,
     holders: [
-      { node: 2, software: '0.16.0', newest: 15 },
-      { node: 3, software: '0.17.0' },
+      { node: 2, software: '0.17.0', newest: 16 },
+      { node: 3, software: '0.18.0' },
     ],
   },
-  FinalizeVersion: { version: 16, software: '0.17.0', reachable: 16 },
+  FinalizeVersion: { version: 17, software: '0.18.0', reachable: 17 },
   ListSettings: { settings: SETTINGS },
   ChangeSettings: { changes: [{ name: 'clockActors', from: 64, to: 128 }] },
   WhoAmI: {

@@ -1,6 +1,7 @@
 /** The debug bundle and the diagnosis of a cluster that does not answer every call. */
 import assert from 'node:assert/strict'
 import { RingKvError, type ErrorCode } from '../../src/base/errors.ts'
+import { OLDEST_SERVED } from '../../src/base/release.ts'
 import { VERSION } from '../../src/base/version.ts'
 import { Bundle } from '../../src/cli/kvctl/diagnostics/bundle.ts'
 import { healthOf } from '../../src/console/server/cluster/snapshot.ts'
@@ -41,7 +42,7 @@ describe('diagnostics with calls that fail', () => {
   ] as const) {
     it(`say that a cluster at version ${version} is too old, and collect no bundle`, async () => {
       const admin = answering(responses, 'UNIMPLEMENTED')
-      const text = `the cluster is too old for RingKV ${VERSION}: it is at version ${version}, and needs 15`
+      const text = `the cluster is too old for RingKV ${VERSION}: it is at version ${version}, and needs ${OLDEST_SERVED}`
       assert.deepEqual(await verdictOn(admin), ['unavailable', `too-old: ${text}`])
       const { error, files } = await bundleOf(admin)
       assert.deepEqual([error?.message, files], [text, []])
@@ -59,7 +60,7 @@ describe('diagnostics with calls that fail', () => {
     const responses = {
       Status: { ...STATUS, problems: [{ kind: 'replicas-differ', node: 2 }] },
       ListShards: { shards: SHARDS },
-      ShowVersion: { version: 15 },
+      ShowVersion: { version: OLDEST_SERVED },
       ListBackups: { backups: [] },
       ListImports: { imports: [] },
     }

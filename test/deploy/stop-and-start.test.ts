@@ -60,7 +60,7 @@ describe('an upgrade that stops all nodes', () => {
   }
 
   it('is one of two ways that the refusal of a rolling upgrade names', async () => {
-    const ways = /version 14[^]*upgrade to 0.16.0 with --finalize[^]*upgrade \S+ --stop-all"/
+    const ways = /version 15[^]*upgrade to 0.17.0 with --finalize[^]*upgrade \S+ --stop-all"/
     await assertRefused(ways, 'upgrade', VERSION)
     await assertRefused(ways, 'plan', 'upgrade', VERSION, '--limit', hostOf(1))
     // The data directories know the cluster version when no node runs.
@@ -70,11 +70,11 @@ describe('an upgrade that stops all nodes', () => {
     await assertRefused(ways, 'deploy', '--no-check')
   })
 
-  it('is not needed after an upgrade to 0.16.0 was finalized', async () => {
-    await site.addPackage('0.16.0', { ...releaseAt(OLDEST_SERVED), oldestServed: 14 })
-    await site.run('upgrade', '0.16.0')
-    await assertRefused(/version 14/, 'upgrade', VERSION)
-    await site.run('upgrade', '0.16.0', '--finalize')
+  it('is not needed after an upgrade to 0.17.0 was finalized', async () => {
+    await site.addPackage('0.17.0', { ...releaseAt(OLDEST_SERVED), oldestServed: 15 })
+    await site.run('upgrade', '0.17.0')
+    await assertRefused(/version 15/, 'upgrade', VERSION)
+    await site.run('upgrade', '0.17.0', '--finalize')
     await site.run('upgrade', VERSION)
     assert.deepEqual(site.releases, [VERSION, VERSION, VERSION])
   })

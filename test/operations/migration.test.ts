@@ -32,7 +32,7 @@ function filesOf(directory: string): Record<string, string> {
 
 async function assertRefused(node: Child): Promise<void> {
   assert.equal((await node.exit()).code, FATAL_EXIT_CODES['version-refused'], node.stderr)
-  assert.match(node.stderr, /older release.*finalize with 0.16, or stop all nodes/)
+  assert.match(node.stderr, /older release.*finalize with 0.17, or stop all nodes/)
 }
 
 describe('a cluster below the oldest served version', function () {

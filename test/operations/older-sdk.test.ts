@@ -114,19 +114,6 @@ describe('the SDK of the previous release', function () {
     assert.equal(await office.getInt('sold', { keyspace: 'copy' }), 1n)
   })
 
-  it('is refused with advice if the program passes ownDots', async () => {
-    const { context, timestamp } = await kv.put('dotted', 'kept')
-    const options = { context: context!, ownDots: [timestamp + 1] }
-    for (const call of [
-      () => kv.put('dotted', 'new', options),
-      () => kv.delete('dotted', options),
-      () => kv.transact((tx) => tx.put('dotted', 'new', options)),
-    ])
-      await assert.rejects(call, { code: 'INVALID_ARGUMENT', message: /offline session/ })
-    assert.equal((await kv.get('dotted'))!.timestamp, timestamp)
-  })
-
-  // That SDK fails unless the responses of the next two tests confirm their options.
   it('commits a transaction, and scans its keys in reverse order', async () => {
     await kv.transact(async (tx) => {
       for (const key of ACCOUNTS) tx.put(key, ((await tx.getInt(key)) ?? 0n) + 1n)

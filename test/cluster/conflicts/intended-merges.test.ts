@@ -272,16 +272,7 @@ describe('a merged put', () => {
     })
   })
 
-  it('refuses the rule position at cluster version 15', async () => {
-    await start(15)
-    const merge = { '/hours': 'position' } as const
-    const refusal = { code: 'UNIMPLEMENTED', message: /position requires cluster version 16/ }
-    const context = await stale('sheet', { hours: [0] }, { hours: [8] })
-    await assert.rejects(run(kv.put('sheet', { hours: [0] }, { context, merge })), refusal)
-    await assert.rejects(run(kv.defineCollection('sheets', { prefix: 'sheet:', merge })), refusal)
-  })
-
-  it('replaces an unseen expiry under lww at cluster version 15', async () => {
+  it('replaces an unseen expiry under lww in entries of cluster version 15', async () => {
     await start(15)
     const session = kv.offlineSession({ wallMicros: () => cluster.time.nowMs * 1000 })
     await run(session.fetch(kv, ['offline']))

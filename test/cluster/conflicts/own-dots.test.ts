@@ -13,7 +13,7 @@ import { operationOf } from './offline-writes.ts'
 
 const ADVICE = /no longer supported: .* offline session of SDK 0\.16\.0 or newer/
 
-describe('a write with own dots, before an upgrade is finalized', () => {
+describe('a write with own dots', () => {
   let cluster: RigCluster
   let kv: Client
   const run = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
@@ -76,7 +76,7 @@ describe('a write with own dots, before an upgrade is finalized', () => {
     assert.equal(await run(kv.get('k')), undefined)
   })
 
-  it('counts once if gateways of the previous release forward it', async () => {
+  it('counts once if the log has it several times', async () => {
     const { context, timestamp } = await run(kv.put('stock', 10n))
     await run(kv.increment('stock', 5n))
     const edit = put('stock', int(9), { context, ownDots: [timestamp + 1], keepExpiry: true })

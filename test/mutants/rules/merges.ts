@@ -144,14 +144,6 @@ export const MERGES: MutantGroup = {
       caughtBy: { tests: [INTENT] },
     },
     {
-      name: 'position-before-version-16',
-      rule: 'the rule position needs cluster version 16',
-      where: 'src/versions/json/rules.ts',
-      find: "rule === 'position'",
-      put: 'false',
-      caughtBy: { tests: [PATHS] },
-    },
-    {
       name: 'next-save-erases-expiry',
       rule: 'a put keeps an expiry that its context hides',
       where: 'src/versions/deletions.ts',

@@ -11,7 +11,7 @@ import type { wire } from '../../../src/net/wire/protobuf.ts'
 type Update = wire.MapUpdate.$Properties
 
 const OLD = OLDEST_SERVED - 1
-const REFUSED = { kind: 'version-refused', message: /finalize with 0.16, or stop all/ }
+const REFUSED = { kind: 'version-refused', message: /finalize with 0.17, or stop all/ }
 
 /** The map of an older release; `number` is undefined at version 1. */
 function mapAt(number: number | undefined, descriptors: readonly object[] = [{}]): Update {

@@ -183,7 +183,7 @@ describe('the size of a shard with history', () => {
   after(() => directories.removeAll())
 
   /** Measures 1,000 keys of 3 kB, and 900 MiB of history that is spread over these tokens. */
-  async function measured(tokenOf: (version: number) => number, keys = 1000, countsHistory = true) {
+  async function measured(tokenOf: (version: number) => number, keys = 1000) {
     const engine = await openRocksEngine({ path: directories.make(), createIfMissing: true })
     const [own, keyspace, key] = [segment(1), keyspaceId(1), keyOfText('key')]
     const batch = new WriteBatch()
@@ -201,11 +201,7 @@ describe('the size of a shard with history', () => {
       liveUsage: () => ({ usage }),
     }
     const replica = { shard: shardId(1), serving: true, machine } as unknown as KvReplica
-    const sizes = new ShardSizes(
-      engine,
-      () => replica,
-      () => countsHistory,
-    )
+    const sizes = new ShardSizes(engine, () => replica)
     sizes.enqueue(replica)
     await sizes.measureNext()
     await engine.close()
@@ -222,10 +218,6 @@ describe('the size of a shard with history', () => {
       assert(Math.abs(middle - 1 / 8) < 0.01, `the split is at ${middle} of the ring`)
     })
   }
-
-  it('omits large versions while a split could not divide them', async () => {
-    assert.equal((await measured((i) => i, 1000, false)).bytes, 3_000_000)
-  })
 
   it('has no split token if nearly all of it is the history of one key', async () => {
     assert.deepEqual(await measured(() => 2 ** 31), { bytes: 3_000_000 + 900 * MIB, middle: 0 })
