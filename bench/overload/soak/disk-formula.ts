@@ -13,7 +13,10 @@ const OVERHEAD_FACTOR = 2
 const TEXT_LOGS_MIB = 20
 const COMPACTION_STEP_MIB = 1.7 * 1024
 const PREALLOCATION_MIB = 70
-/** The soak's tables are less than this part of `data`. The rest is in blob files, or garbage. */
+/**
+ * The part of `data` that a compaction adds to the soak's peak. It is taken from a measured run,
+ * because no setting of the engine decides how much of a load is in tables rather than blob files.
+ */
 const TABLE_SHARE = 0.5
 /** The default of `logMax`. An empirical bound, below the formula's: no follower is down. */
 const LOG_MAX_MIB = 512
