@@ -78,6 +78,7 @@ export type {
   TransactionScan,
   TransactionTagScan,
 } from './api/transactions/transaction.ts'
+export type { IdempotencyOptions } from './api/transactions/idempotency.ts'
 export type { Committed, TransactOptions } from './api/transactions/transact.ts'
 export type {
   OneShot,

@@ -822,6 +822,7 @@ function drawWorkloads(
     'surge',
     'large',
     'pages',
+    'repeats',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) => !additional.includes(name),
@@ -842,6 +843,7 @@ function drawWorkloads(
   if (seed % 14 === 8) workloads.push('names')
   if (seed % 14 === 10 || seed % 14 === 13) workloads.push('collections')
   if (seed % 14 === 10 || seed % 14 === 12) workloads.push('pages')
+  if (seed % 13 === 5 || seed % 13 === 10) workloads.push('repeats')
   if (seed % 3 === 0) workloads.push('refusals')
   if (checksAvailability) workloads.push('available')
   // `bulk` makes followers need snapshots.

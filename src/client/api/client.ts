@@ -764,8 +764,10 @@ export class Client implements AsyncDisposable {
    * @throws `INVALID_ARGUMENT` if `body` returns while one of its reads is in flight.
    * @throws `RETRY` if no attempt committed before the deadline. Nothing was written.
    * @throws `OUTCOME_UNKNOWN` if the outcome of the commit could not be determined before the
-   *   deadline.
+   *   deadline. With an `idempotencyKey`, call again.
    * @throws `TXN_TOO_LARGE` if the transaction exceeds a size limit.
+   * @throws `TYPE_MISMATCH` if the `idempotencyKey` has a value that no transaction has stored as
+   *   its result.
    */
   async transact<Result>(
     body: (transaction: Transaction) => Promise<Result> | Result,

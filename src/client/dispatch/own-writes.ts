@@ -28,6 +28,12 @@ export class OwnWrites {
     else for (const each of keys) this.raise(keyOfBytes(each.key), at)
   }
 
+  /** Records a write that this client has found committed, and whose keys it does not know. */
+  adopt(at: number): void {
+    this.newest = Math.max(this.newest, at)
+    this.floor = Math.max(this.floor, at)
+  }
+
   /** No acknowledged write of the key is above the result. */
   lastOf(key: Key): number {
     return Math.max(this.floor, this.slots[hashOf(key) & (SLOTS - 1)]!)

@@ -4,10 +4,35 @@ import type { MutantGroup } from '../mutant.ts'
 const IDENTITY = 'test/client/cluster-identity.test.ts'
 const CALLS = 'test/cluster/transactions/transaction-calls.test.ts'
 const READ_BACK = 'test/cluster/transactions/transaction-read-back.test.ts'
+const IDEMPOTENCY = 'test/client/api/transactions/idempotency.test.ts'
 
 export const CLIENTS: MutantGroup = {
   title: 'The SDK',
   mutants: [
+    {
+      name: 'idempotency-key-not-validated',
+      rule: 'of the concurrent calls with one idempotency key, at most one commits',
+      where: 'src/client/api/transactions/idempotency.ts',
+      find: 'if (entry === undefined) return undefined',
+      put: "if (entry === undefined) return void (tx['reads'].readSet.keys as unknown[]).pop()",
+      caughtBy: { sim: { workloads: ['repeats'] }, tests: [IDEMPOTENCY] },
+    },
+    {
+      name: 'function-writes-idempotency-key',
+      rule: "the stored result does not replace the function's own write",
+      where: 'src/client/api/transactions/idempotency.ts',
+      find: 'tx.writesOf(keyBytes(key), { keyspace }) > 0',
+      put: 'false',
+      caughtBy: { tests: [IDEMPOTENCY] },
+    },
+    {
+      name: 'repeated-call-is-no-own-write',
+      rule: 'a client reads the effect of a call whose stored result it has returned',
+      where: 'src/client/api/transactions/transact.ts',
+      find: 'core.dispatcher.ownWrites.adopt(committedAt)',
+      put: 'void 0',
+      caughtBy: { tests: [IDEMPOTENCY] },
+    },
     {
       name: 'redial-repeats-lookup',
       rule: 'a host name has at most one lookup in flight',

@@ -31,6 +31,7 @@ import { Past } from './past.ts'
 import { Patches } from './patches.ts'
 import { Queue } from './queue.ts'
 import { Refusals } from './refusals.ts'
+import { Repeats } from './repeats.ts'
 import { Reserved } from './reserved.ts'
 import { Rooms } from './rooms.ts'
 import { Stale } from './stale.ts'
@@ -79,6 +80,7 @@ export const WORKLOADS = {
   surge: (world) => new Surge(world),
   large: (world) => new Large(world),
   pages: (world) => new Pages(world),
+  repeats: (world) => new Repeats(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS

@@ -56,6 +56,8 @@ export const OPTIONS = {
   transact: new KnownKeys<TransactOptions>('the options of transact', {
     ...TRANSACT,
     consistency: 1,
+    idempotencyKey: 1,
+    idempotencyTtlMs: 1,
   }),
   transactOnce: new KnownKeys<OneShotOptions>('the options of transactOnce', {
     ...TRANSACT,

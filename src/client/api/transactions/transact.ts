@@ -15,6 +15,12 @@ import type { ClientCore } from '../client-core.ts'
 import { operationKeys } from '../writes/operations.ts'
 import { actorOf, type ActorOption, type CallOptions } from '../options/options.ts'
 import { snapshotMode, strictMode } from './attempt-mode.ts'
+import {
+  idempotencyKeyOf,
+  withRepeatAdvice,
+  type IdempotencyKey,
+  type IdempotencyOptions,
+} from './idempotency.ts'
 import type { Reservation, TransactionContext } from './reservation.ts'
 import { RetryState } from './retry-state.ts'
 import type { Snapshot } from './snapshot.ts'
@@ -25,7 +31,7 @@ import { Transaction } from './transaction.ts'
 import { lockedKeys, type KeyUse, type LockedKey } from './wanted-keys.ts'
 
 /** Options of `transact`. */
-export interface TransactOptions extends CallOptions, ActorOption {
+export interface TransactOptions extends CallOptions, ActorOption, IdempotencyOptions {
   /**
    * Keys to reserve before `body` runs, at most 1,024. Transactions that lock the same key take
    * turns, oldest first. Needs the `write` permission on the keys. Default: none.
@@ -46,7 +52,8 @@ export interface Committed<Result> {
   readonly result: Result
   /**
    * The commit timestamp, in microseconds, which every version that the transaction wrote has. If
-   * it only read, a timestamp at which its reads were current; 0 if it did not read either.
+   * it only read, a timestamp at which its reads were current; 0 if it did not read either. A
+   * call that finds a result under its idempotency key returns the timestamp of that commit.
    */
   readonly timestamp: number
 }
@@ -97,11 +104,12 @@ async function run<Result>(
   const age = core.dispatcher.clusterClock.now()
   const context = { core, age, deadlineMs, signal, returnsTimestamp }
   const locked = lock === undefined ? NO_USES : lockedKeys(core, lock)
-  if (isSnapshot(options) && locked.length === 0) {
+  const key = idempotencyKeyOf(core, options)
+  if (isSnapshot(options) && locked.length === 0 && key === undefined) {
     const report = await runOnSnapshot(context, body, actor)
     if (report !== undefined) return report
   }
-  return await runUntilCommitted(context, body, actor, locked)
+  return await runUntilCommitted(context, body, actor, locked, key)
 }
 
 function isSnapshot({ consistency = 'strict' }: TransactOptions): boolean {
@@ -132,6 +140,7 @@ async function runUntilCommitted<Result>(
   body: Body<Result>,
   actor: string,
   locked: readonly KeyUse[],
+  key: IdempotencyKey | undefined,
 ): Promise<Committed<Result>> {
   const { core } = context
   const retries = new RetryState(context, locked)
@@ -145,7 +154,7 @@ async function runUntilCommitted<Result>(
     let committing: string | undefined
     try {
       const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)
-      bodyResult = refusal ?? (await runBody(transaction, calls, body))
+      bodyResult = refusal ?? (await runBody(transaction, calls, body, key))
       const updated = bodyResult.error === undefined ? transaction.updatedKey : undefined
       // In a burst, all attempts read before the leader knows that the key is contended.
       const hasRival = updated !== undefined && core.committing.has(updated)
@@ -155,14 +164,16 @@ async function runUntilCommitted<Result>(
         core.committing.add((committing = updated))
       ending ??= await finishAttempt(context, transaction, reads, bodyResult, attempt)
     } catch (error) {
-      throw retries.failure(error)
+      throw retries.failure(key === undefined ? error : withRepeatAdvice(error))
     } finally {
       if (committing !== undefined) core.committing.delete(committing)
       reads.end()
     }
     if (typeof ending === 'number') {
-      if (bodyResult.error !== undefined) throw bodyResult.error.thrown
-      return { result: bodyResult.result as Result, timestamp: ending }
+      const { result, error, committedAt } = bodyResult
+      if (error !== undefined) throw error.thrown
+      if (committedAt !== undefined) core.dispatcher.ownWrites.adopt(committedAt)
+      return { result: result as Result, timestamp: committedAt ?? ending }
     }
     await retries.next(ending, reads.reservation, transaction.uses())
   }
@@ -191,17 +202,26 @@ async function reserveFirst(
 interface BodyResult<Result> {
   readonly result: Result | undefined
   readonly error: Failure | undefined
+  /** Set if the result is that of an earlier call with the same idempotency key. */
+  readonly committedAt?: number
 }
 
 async function runBody<Result>(
   transaction: Transaction,
   calls: TransactionCalls,
   body: Body<Result>,
+  key?: IdempotencyKey,
 ): Promise<BodyResult<Result>> {
   try {
+    const earlier = key && (await key.lookUp(transaction))
+    if (earlier !== undefined)
+      return { result: earlier.result as Result, error: undefined, committedAt: earlier.timestamp }
     const result = await body(transaction)
     const error = await calls.drain()
-    if (error === undefined) transaction.checkPartitions()
+    if (error === undefined) {
+      transaction.checkPartitions()
+      key?.store(transaction, result)
+    }
     withCallerStack(error?.thrown)
     return { result, error }
   } catch (thrown) {

@@ -532,6 +532,11 @@ export class Transaction {
 
   private write(operation: AnyWriteOperation, options: object = {}): void {
     if (this.calls.hasEnded) throw ended()
+    this.buffer(operation, options)
+  }
+
+  /** @internal Adds a write to the commit, even after the body and its steps have ended. */
+  buffer(operation: AnyWriteOperation, options: object): void {
     this.intendsToWrite = true
     const { defaults, dispatcher } = this.core
     const { clusterClock } = dispatcher

@@ -11,7 +11,7 @@ import { itemsOf } from '../../wire/iterables.ts'
 import type { ClientCore } from '../client-core.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 
-/** A key to reserve, in the client's keyspace unless it names another. */
+/** A key to reserve, or an idempotency key: in the client's keyspace unless it names another. */
 export type LockedKey =
   | KeyInput
   | { readonly key: KeyInput; readonly keyspace?: string | undefined }
@@ -31,7 +31,7 @@ export interface KeyUse extends KeyName {
   readonly isExplicit: boolean
 }
 
-const LOCKED_KEY = new KnownKeys<Exclude<LockedKey, KeyInput>>('a key to lock', {
+const NAMED_KEY = new KnownKeys<Exclude<LockedKey, KeyInput>>('a key with its keyspace', {
   key: 1,
   keyspace: 1,
 })
@@ -52,12 +52,14 @@ export function forUpdate({ keyspace, key }: KeyName): KeyUse {
 
 /** @throws RingKvError INVALID_ARGUMENT, KEY_INVALID, TXN_TOO_LARGE */
 export function lockedKeys(core: ClientCore, lock: Iterable<LockedKey>): KeyUse[] {
-  const names = itemsOf('lock', lock).map((locked) => {
-    const named = isNamed(locked) ? locked : { key: locked }
-    LOCKED_KEY.require(named)
-    return { keyspace: core.keyspaceOf(named), key: toKey(named.key) }
-  })
-  return explicitUses(names)
+  return explicitUses(itemsOf('lock', lock).map((locked) => keyNameOf(core, locked)))
+}
+
+/** @param what names the key in an error */
+export function keyNameOf(core: ClientCore, given: LockedKey, what?: string): KeyName {
+  const named = isNamed(given) ? given : { key: given }
+  NAMED_KEY.require(named)
+  return { keyspace: core.keyspaceOf(named), key: toKey(named.key, what) }
 }
 
 /** @throws RingKvError TXN_TOO_LARGE */
