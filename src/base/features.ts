@@ -7,6 +7,8 @@ import { RingKvError } from './errors.ts'
 import { RELEASE, softwareOf } from './release.ts'
 
 export const FEATURES = {
+  /** The relations `<=` and `>=` in conditions. */
+  inclusiveRelations: 17,
   /** An offline write may store only its receipts. */
   receiptsOnlyWrites: 17,
 }

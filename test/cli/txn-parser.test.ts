@@ -141,6 +141,8 @@ describe('kvctl txn: conditions', () => {
     assert.deepEqual(parseCondition('a absent'), { key: 'a', exists: false })
     assert.deepEqual(parseCondition('a = exists'), { key: 'a', is: '=', value: 'exists' })
     assert.deepEqual(parseCondition('a > 9 --int'), { key: 'a', is: '>', value: 9n })
+    assert.deepEqual(parseCondition('a >= 9 --int'), { key: 'a', is: '>=', value: 9n })
+    assert.deepEqual(parseCondition('a version <= 17'), { key: 'a', is: '<=', timestamp: 17 })
     assert.deepEqual(parseCondition('"a b" != ""'), { key: 'a b', is: '!=', value: '' })
     assert.deepEqual(parseCondition('a version = 17'), { key: 'a', is: '=', timestamp: 17 })
     assert.deepEqual(parseCondition('a version = 0'), { key: 'a', is: '=', timestamp: 0 })

@@ -86,10 +86,12 @@ describe('the order of', () => {
     it(`${type} values in the conditions of a transaction is the natural one`, async () => {
       await orders(fc.tuple<[Part]>(values), ([a], [b]) => {
         const head = { timestamp: 1 as never, value: { type, value: a } as Value }
-        const [less, equal, greater, unequal] = ['<', '=', '>', '!='].map((relation) =>
+        const relations = ['<', '=', '>', '!=', '<=', '>=']
+        const [less, equal, greater, unequal, atMost, atLeast] = relations.map((relation) =>
           evaluateCompare({ kind: 'value', relation, value: { type, value: b } } as never, head),
         )
         assert.deepEqual([equal, unequal], [!less && !greater, less !== greater])
+        assert.deepEqual([atMost, atLeast], [!greater, !less])
         return Number(greater) - Number(less)
       })
     })

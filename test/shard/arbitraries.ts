@@ -227,7 +227,7 @@ const anOperation: fc.Arbitrary<TransactOperation> = fc.oneof(
   plain({ op: fc.constant('get'), ...keyed }),
 )
 
-const aRelation = fc.constantFrom('=', '!=', '<', '>')
+const aRelation = fc.constantFrom('=', '!=', '<', '>', '<=', '>=')
 
 const aCompare = fc.oneof(
   plain({ kind: fc.constantFrom('exists', 'absent'), ...keyed }),

@@ -48,5 +48,7 @@ export const RELATIONS = {
   '!=': wire.Compare.Relation.RELATION_NOT_EQUAL,
   '<': wire.Compare.Relation.RELATION_LESS,
   '>': wire.Compare.Relation.RELATION_GREATER,
+  '<=': wire.Compare.Relation.RELATION_LESS_OR_EQUAL,
+  '>=': wire.Compare.Relation.RELATION_GREATER_OR_EQUAL,
 }
 export const RELATION_NAMES = Object.keys(RELATIONS) as (keyof typeof RELATIONS)[]

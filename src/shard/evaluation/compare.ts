@@ -8,7 +8,7 @@ import { lastChangeOf } from '../../versions/expiry.ts'
 import { loaded, type AnyVersion } from '../../versions/outline.ts'
 import { isOrdered, valueBytes, valueOrder, valuesEqual } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
-import type { Compare } from '../messages/command.ts'
+import type { Compare, Relation } from '../messages/command.ts'
 
 /**
  * @param head the key's newest version at the command's timestamp; a tombstone counts as absent but
@@ -46,8 +46,6 @@ export function isUnrelated(
   return relation === '=' || relation === '!=' ? valueBytes(value) !== bytes : !isOrdered(value)
 }
 
-type Relation = Extract<Compare, { kind: 'value' }>['relation']
-
 /**
  * An absent key is not equal to, less than or greater than any value. Lists, and values of
  * different types, have no order either.
@@ -56,7 +54,7 @@ function valueRelation(relation: Relation, found: Value | undefined, wanted: Val
   if (relation === '=') return found !== undefined && valuesEqual(found, wanted)
   if (relation === '!=') return found === undefined || !valuesEqual(found, wanted)
   const order = found === undefined ? undefined : valueOrder(found, wanted)
-  return order !== undefined && (relation === '<' ? order < 0 : order > 0)
+  return order !== undefined && numberRelation(relation, order, 0)
 }
 
 function numberRelation(relation: Relation, found: number, wanted: number): boolean {
@@ -69,6 +67,10 @@ function numberRelation(relation: Relation, found: number, wanted: number): bool
       return found < wanted
     case '>':
       return found > wanted
+    case '<=':
+      return found <= wanted
+    case '>=':
+      return found >= wanted
     default:
       return unreachable(relation)
   }

@@ -33,6 +33,7 @@ export function evaluationOf(
   operations: readonly TransactOperation[],
   compares: readonly Compare[] = [],
 ): number {
+  if (compares.some(isInclusive)) return 13
   if (operations.some((operation) => 'offline' in operation && operation.offline.read)) return 12
   if (operations.some((operation) => 'offline' in operation)) return 11
   if (operations.some((operation) => 'deletedAt' in operation || 'examinedAt' in operation))
@@ -42,6 +43,10 @@ export function evaluationOf(
   const comparesDocument = (compare: Compare): boolean =>
     compare.kind === 'value' && compare.value.type === 'json'
   return operations.some(needsDocuments) || compares.some(comparesDocument) ? 5 : 1
+}
+
+function isInclusive(compare: Compare): boolean {
+  return 'relation' in compare && (compare.relation === '<=' || compare.relation === '>=')
 }
 
 function hasEditTimes(operation: TransactOperation): boolean {

@@ -78,6 +78,9 @@ export interface PopOperation extends Pop {
   readonly key: Key
 }
 
+/** `<=` and `>=` need evaluation version 13. */
+export type Relation = '=' | '!=' | '<' | '>' | '<=' | '>='
+
 /** A condition of a one-shot transaction on the newest version of a key. */
 export type Compare =
   | { readonly kind: 'exists' | 'absent'; readonly keyspace: KeyspaceId; readonly key: Key }
@@ -85,18 +88,15 @@ export type Compare =
       readonly kind: 'value'
       readonly keyspace: KeyspaceId
       readonly key: Key
-      /**
-       * `<` and `>` require two values of the same type. Lists and mixed types are only equal or
-       * unequal.
-       */
-      readonly relation: '=' | '!=' | '<' | '>'
+      /** An order needs two values of one type. Lists and mixed types are only equal or unequal. */
+      readonly relation: Relation
       readonly value: Value
     }
   | {
       readonly kind: 'timestamp'
       readonly keyspace: KeyspaceId
       readonly key: Key
-      readonly relation: '=' | '!=' | '<' | '>'
+      readonly relation: Relation
       readonly timestamp: Timestamp
     }
 

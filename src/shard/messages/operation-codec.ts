@@ -93,7 +93,7 @@ function readOwnDots(reader: ByteReader): readonly number[] {
 }
 
 const COMPARES = ['exists', 'absent', 'value', 'timestamp'] as const
-const RELATIONS = ['=', '!=', '<', '>'] as const
+const RELATIONS = ['=', '!=', '<', '>', '<=', '>='] as const
 
 export function writeCompare(writer: ByteWriter, compare: Compare): void {
   writer.u8(COMPARES.indexOf(compare.kind)).varint(compare.keyspace).latin1(compare.key)

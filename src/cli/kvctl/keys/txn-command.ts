@@ -41,13 +41,13 @@ ${operationsHelp()}
 
 Conditions (--if, all must hold; in a file: lines that begin with "if"):
   'KEY exists'   'KEY absent'   'KEY = VALUE'   'KEY != VALUE'
-  'KEY < 5 --int'   'KEY version = TIME'
+  'KEY < 5 --int' (also >, <= and >=)   'KEY version = TIME'
 
 The transaction is atomic. Exit code 4 if a condition does not hold and there is no --else.
 
 Examples:
   kvctl txn 'put a 1 --int' 'incr b 5' 'get c'
-  kvctl txn 'incr acct:1 -10' 'incr acct:2 10' --if 'acct:1 > 9 --int'
+  kvctl txn 'incr acct:1 -10' 'incr acct:2 10' --if 'acct:1 >= 10 --int'
   kvctl txn "patch order:1 '{\\"paid\\":true}'" 'incr sales'
   kvctl txn 'put lock me' --if 'lock absent' --else 'get lock'
   printf 'if a exists\\nput b "two words"\\n' | kvctl txn --file -`

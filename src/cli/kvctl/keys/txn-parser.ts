@@ -3,8 +3,8 @@
  *
  * ```
  * Operations:  see `SYNTAX`
- * Conditions:  KEY exists | KEY absent | KEY version =|!=|<|> TIME
- *              KEY =|!=|<|> VALUE [--int|--bytes|--json|--document]
+ * Conditions:  KEY exists | KEY absent | KEY version =|!=|<|>|<=|>= TIME
+ *              KEY =|!=|<|>|<=|>= VALUE [--int|--bytes|--json|--document]
  * ```
  *
  * In a file, a condition starts with `if`, an operation of the else branch with `else`, and a
@@ -237,6 +237,6 @@ function syntaxError(line: string, problem: string): Error {
 function invalidCondition(line: string): Error {
   return syntaxError(
     line,
-    "a condition is 'KEY exists', 'KEY absent', 'KEY = VALUE' (or != < >), or 'KEY version = TIME'",
+    "a condition is 'KEY exists', 'KEY absent', 'KEY = VALUE' (or != < > <= >=), or 'KEY version = TIME'",
   )
 }

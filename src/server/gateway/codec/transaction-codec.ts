@@ -4,9 +4,15 @@
  * before anything is prepared. The error states the limit and the actual value.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
+import { requireFeature } from '../../../base/features.ts'
 import { timestamp, type KeyRef, type OperationId, type Timestamp } from '../../../base/ids.ts'
 import { tokenOf } from '../../../model/token.ts'
-import type { Compare, TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
+import type {
+  Compare,
+  Relation,
+  TransactOperation,
+  WriteOperation,
+} from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { RangeCheck, ReadCheck, WriteResult } from '../../../txn/types.ts'
 import { listRange, type ListBounds } from '../../../versions/list-access.ts'
@@ -14,7 +20,12 @@ import { listOf } from '../../../versions/types/list-chunks.ts'
 import { isOrdered, valueBytes } from '../../../versions/value-codec.ts'
 import { encodeListRange } from './list-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
-import { type ReadKind, type WriteKind } from '../../../net/wire/operation-table.ts'
+import {
+  RELATION_NAMES,
+  RELATIONS,
+  type ReadKind,
+  type WriteKind,
+} from '../../../net/wire/operation-table.ts'
 import { encodeRow } from './read-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import {
@@ -53,8 +64,6 @@ export interface CommitSet {
 
 /** Maximum rows in one range of a read set. */
 const RANGE_ROWS_MAX = 1000
-
-type Relation = '=' | '!=' | '<' | '>'
 
 /** @throws RingKvError TXN_TOO_LARGE, and whatever a single operation's decoding throws */
 export function decodeTransact(
@@ -174,9 +183,9 @@ function decodeCompare(context: RequestContext, compare: wire.Compare.$Propertie
   const key = keyOf(context, compare.key)
   const { exists, value, timestamp: at } = compare
   if (value !== null && value !== undefined) {
-    const relation = decodeRelation(compare.relation)
+    const relation = decodeRelation(context, compare)
     const target = decodeValueOf(context, key, value)
-    if (!isOrdered(target) && (relation === '<' || relation === '>')) {
+    if (!isOrdered(target) && relation !== '=' && relation !== '!=') {
       throw invalid(
         `${target.type === 'json' ? 'document' : target.type}s can be compared as equal or not equal only`,
       )
@@ -184,11 +193,11 @@ function decodeCompare(context: RequestContext, compare: wire.Compare.$Propertie
     return { kind: 'value', keyspace, key, relation, value: target }
   }
   if (at !== null && at !== undefined) {
-    const relation = decodeRelation(compare.relation)
+    const relation = decodeRelation(context, compare)
     return { kind: 'timestamp', keyspace, key, relation, timestamp: timestamp(at) }
   }
   if (exists !== null && exists !== undefined) {
-    const relation = decodeRelation(compare.relation)
+    const relation = decodeRelation(context, compare)
     if (relation !== '=' && relation !== '!=') {
       throw invalid('whether a key exists can be compared as equal or not equal only')
     }
@@ -197,19 +206,13 @@ function decodeCompare(context: RequestContext, compare: wire.Compare.$Propertie
   throw invalid('a compare has no target')
 }
 
-function decodeRelation(relation: wire.Compare.Relation | null | undefined): Relation {
-  switch (relation) {
-    case wire.Compare.Relation.RELATION_EQUAL:
-      return '='
-    case wire.Compare.Relation.RELATION_NOT_EQUAL:
-      return '!='
-    case wire.Compare.Relation.RELATION_LESS:
-      return '<'
-    case wire.Compare.Relation.RELATION_GREATER:
-      return '>'
-    default:
-      throw invalid(`relation ${relation ?? 0} of a compare is missing or not known`)
-  }
+function decodeRelation({ view }: RequestContext, compare: wire.Compare.$Properties): Relation {
+  const relation = RELATION_NAMES.find((name) => RELATIONS[name] === compare.relation)
+  if (relation === undefined)
+    throw invalid(`relation ${compare.relation ?? 0} of a compare is missing or not known`)
+  if (relation === '<=' || relation === '>=')
+    requireFeature(view, 'inclusiveRelations', `the relation ${relation}`)
+  return relation
 }
 
 function decodeReadKey(context: RequestContext, read: wire.ReadKey.$Properties): ReadCheck {

@@ -358,6 +358,24 @@ describe('transactions on the wire', () => {
     assert.ok(compares[4]?.kind === 'timestamp' && compares[4].relation === '>')
   })
 
+  it('accept <= and >= from cluster version 17 on, and only for ordered values', () => {
+    const at = (number: number, relation: number, target: wire.Compare.$Properties) => () => {
+      const context = { ...TEST_CONTEXT, view: { clusterVersion: { number } } }
+      return decodeTransact(context, { compare: [{ key, relation, ...target }] }).compares[0]
+    }
+    for (const [name, relation] of [
+      ['<=', RELATION.RELATION_LESS_OR_EQUAL],
+      ['>=', RELATION.RELATION_GREATER_OR_EQUAL],
+    ] as const) {
+      for (const target of [{ value: { int: 4n } }, { timestamp: 4 }]) {
+        assert.partialDeepStrictEqual(at(17, relation, target)(), { relation: name })
+        assertRejected('UNIMPLEMENTED', /cluster version 17/, at(16, relation, target))
+      }
+      assertRejected('INVALID_ARGUMENT', /lists/, at(17, relation, { value: { list: {} } }))
+      assertRejected('INVALID_ARGUMENT', /exists/, at(17, relation, { exists: true }))
+    }
+  })
+
   it('reject invalid compares', () => {
     const compare = (fields: wire.Compare.$Properties) => () =>
       decodeTransact(TEST_CONTEXT, { compare: [{ key, ...fields }] })
