@@ -84,6 +84,7 @@ import {
   type ReadOptions,
   type WriteOptions,
 } from './options/options.ts'
+import { splitTransaction, type TransactionOption } from './collections/handle-options.ts'
 import { checkObject, KnownKeys } from './options/known-keys.ts'
 import { OPTIONS } from './options/option-keys.ts'
 import { resolveOperation, type Resolution } from './writes/resolve.ts'
@@ -112,6 +113,7 @@ import {
   type OneShotOptions,
   type OneShotResult,
 } from './transactions/transact-once.ts'
+import { queryAllOnSnapshot } from './transactions/transaction-query.ts'
 import type { Transaction } from './transactions/transaction.ts'
 import { fromJson } from './offline/offline-json.ts'
 import { OfflineSessionBase, type OfflineOptions } from './offline/offline-session.ts'
@@ -432,25 +434,30 @@ export class Client implements AsyncDisposable {
    * at most once, and every one that matched throughout, even if the loop writes to the collection.
    * A document that a write has moved behind the loop comes at the end, out of order. Documents
    * that are created meanwhile are left out, unless the loop outlasts the keyspace's retention.
+   *
+   * With `tx`, which must have `consistency: 'snapshot'`, it returns the documents as of that
+   * transaction's timestamp, all in order.
    * @throws `SNAPSHOT_TOO_OLD` if listing the matching keys alone takes longer than the retention.
    */
   queryAll<V = Value>(
     collection: string,
     index: string,
-    options?: QueryAllOptions,
+    options?: QueryAllOptions & TransactionOption,
   ): AsyncGenerator<KeyedEntry<V>, void, undefined>
   queryAll<_V = Value>(
     collection: string,
     index: string,
-    options?: QueryAllOptions,
+    options?: QueryAllOptions & TransactionOption,
   ): AsyncGenerator<KeyedEntry, void, undefined>
   queryAll(
     collection: string,
     index: string,
-    options: QueryAllOptions = {},
+    options: QueryAllOptions & TransactionOption = {},
   ): AsyncGenerator<KeyedEntry, void, undefined> {
+    const [tx] = splitTransaction(options)
     OPTIONS.queryAll.require(options)
-    return queryAll(this.core, { collection, index }, OPTIONS.queryAll.copy(options))
+    const [name, own] = [{ collection, index }, OPTIONS.queryAll.copy(options)]
+    return tx ? queryAllOnSnapshot(this.core, tx, name, own) : queryAll(this.core, name, own)
   }
 
   /**

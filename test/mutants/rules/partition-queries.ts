@@ -58,7 +58,7 @@ const MUTANTS: readonly Omit<Mutant, 'caughtBy'>[] = [
     name: 'transaction-query-not-validated',
     rule: 'a query in a strict transaction joins the read set',
     where: SELECTIONS,
-    find: 'this.tx.rangeRowsMax === Infinity && ',
+    find: 'this.rangeRowsMax === Infinity && ',
     put: '',
   },
   {

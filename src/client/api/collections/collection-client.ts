@@ -1,10 +1,16 @@
 /** The public methods of the client that the handle of a collection calls. */
-import type { Entry } from '../../wire/entries.ts'
+import type { Entry, KeyedEntry } from '../../wire/entries.ts'
 import type { AnyValueInput } from '../../wire/values.ts'
 import type { ClientCore } from '../client-core.ts'
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
 import type { OverwriteOptions, PutOptions, ReadOptions } from '../options/options.ts'
-import type { CountOptions, CountPrefixOptions, QueryOptions, QueryPage } from '../reads/query.ts'
+import type {
+  CountOptions,
+  CountPrefixOptions,
+  QueryAllOptions,
+  QueryOptions,
+  QueryPage,
+} from '../reads/query.ts'
 import type { ScanPageOptions, ScanPageResult } from '../reads/scan-page.ts'
 import type { SyncedWatchEvent, SyncedWatchOptions } from '../reads/watch.ts'
 import type { Reading, UpdateOptions } from '../writes/edit-loop.ts'
@@ -35,5 +41,10 @@ export interface SelectionClient {
 export interface CollectionClient extends DocumentClient, SelectionClient {
   /** @internal */
   readonly core: ClientCore
+  queryAll<V>(
+    collection: string,
+    index: string,
+    options: QueryAllOptions,
+  ): AsyncGenerator<KeyedEntry<V>, void, undefined>
   watch<V>(options: SyncedWatchOptions): AsyncGenerator<SyncedWatchEvent<V>, void, undefined>
 }

@@ -14,7 +14,8 @@ import {
 } from '../admin/collections.ts'
 import { watchQuery, type WatchQueryOptions, type WatchQueryResult } from '../live/watch-query.ts'
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
-import { checkObject, KnownKeys } from '../options/known-keys.ts'
+import { KnownKeys } from '../options/known-keys.ts'
+import { OPTIONS } from '../options/option-keys.ts'
 import type { CallOptions, OverwriteOptions, ReadOptions } from '../options/options.ts'
 import {
   namedPartition,
@@ -22,24 +23,21 @@ import {
   refuseLateOptions,
   type PartitionOption,
 } from '../options/partition-option.ts'
-import {
-  checkTransactionOption,
-  refuseTransaction,
-  stepOf,
-  transactionOf,
-} from '../options/transaction-option.ts'
-import type { CountOptions, QueryOptions, QueryPage } from '../reads/query.ts'
+import { refuseTransaction, stepOf, transactionOf } from '../options/transaction-option.ts'
+import type { CountOptions, QueryAllOptions, QueryOptions, QueryPage } from '../reads/query.ts'
 import type { WatchChange, WatchOptions, WatchProgress, WatchSynced } from '../reads/watch.ts'
+import { queryAllIn } from '../transactions/transaction-query.ts'
 import type { Transaction, TransactionRead } from '../transactions/transaction.ts'
 import { withResult, type Reading, type UpdateOptions } from '../writes/edit-loop.ts'
 import type { CollectionClient, DocumentClient, SelectionClient } from './collection-client.ts'
 import type { ChangesOf, IndexesOf, MergeRulesOf, PatchOperationOf } from './document-types.ts'
-import type {
-  OptionallyInTransaction,
-  Outside,
-  PutOptionsOf,
-  TransactionOption,
-  WithFilterOf,
+import {
+  splitTransaction,
+  type OptionallyInTransaction,
+  type Outside,
+  type PutOptionsOf,
+  type TransactionOption,
+  type WithFilterOf,
 } from './handle-options.ts'
 import { documentsIn } from './transaction-documents.ts'
 import { TransactionSelections } from './transaction-selections.ts'
@@ -267,6 +265,39 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   }
 
   /**
+   * Iterates over all documents that `query` would return. With `tx`, they are one result of that
+   * transaction, in order, which the loop's own writes do not change.
+   * @throws `INVALID_ARGUMENT`, synchronously, for an unknown option or a bad limit.
+   */
+  queryAll<Index extends keyof Indexes & string>(
+    index: Index,
+    options: WithFilterOf<QueryAllOptions & TransactionOption, T, Indexes[Index]> = {},
+  ): AsyncGenerator<CollectionRow<T>, void, undefined> {
+    // oxlint-disable-next-line prefer-rest-params -- the signature must not offer this argument
+    refuseLateOptions(arguments[2])
+    const [tx, rest] = splitTransaction<QueryAllOptions>(options)
+    OPTIONS.queryAll.require(options)
+    const own = this.own(rest)
+    if (tx !== undefined)
+      return queryAllIn(tx, own, (page) => this.query(index, { ...page, tx } as never))
+    const rows = this.kv.queryAll<T>(this.name, index, own)
+    // A generator around it could not be ended while it waits for a page.
+    const next = rows.next.bind(rows)
+    rows.next = async () => {
+      try {
+        const step = await next()
+        if (step.done !== true) return { done: false, value: this.withId(step.value) }
+        if (this.held.isReplaced()) throw redefinedError(this.name)
+        return step
+      } catch (error) {
+        await rows.return()
+        throw error
+      }
+    }
+    return rows as AsyncGenerator<CollectionRow<T>, void, undefined>
+  }
+
+  /**
    * Returns one page of all keys of the collection, in the order of their ids. As in `scanPage`,
    * its cursor continues the same snapshot, within the keyspace's retention.
    */
@@ -397,10 +428,8 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     mustBeAwaited = true,
   ): Promise<Result> {
     const step = async (): Promise<Result> => {
-      checkObject('the options of this call', options)
-      const { tx, ...rest } = options as { tx?: Transaction | null }
-      if (tx !== null) checkTransactionOption(options)
-      return run(tx ?? undefined, this.own(rest as Options))
+      const [tx, rest] = splitTransaction(options)
+      return run(tx, this.own(rest))
     }
     return stepOf(transactionOf(options), step, mustBeAwaited)
   }

@@ -1,5 +1,7 @@
-/** The types of the options of a handle's methods. */
+/** The options of a handle's methods. */
+import { checkObject } from '../options/known-keys.ts'
 import type { PutOptions } from '../options/options.ts'
+import { checkTransactionOption } from '../options/transaction-option.ts'
 import type { QueryFilter } from '../reads/query.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import type { EqualsOf, FilterOf, MergeRulesOf } from './document-types.ts'
@@ -38,6 +40,16 @@ export interface TransactionOption {
    * transaction has `consistency: 'snapshot'`. Default: the call runs on its own.
    */
   readonly tx?: Transaction | undefined
+}
+
+/** Takes the option `tx` out of the options of a call that can join a transaction. */
+export function splitTransaction<Options extends object>(
+  options: Options,
+): [tx: Transaction | undefined, rest: Options] {
+  checkObject('the options of this call', options)
+  const { tx, ...rest } = options as { tx?: Transaction | null }
+  if (tx !== null) checkTransactionOption(options)
+  return [tx ?? undefined, rest as Options]
 }
 
 /** The options of a query or count, with `equals` typed by the fields of the index. */

@@ -35,14 +35,13 @@ import { redefinedError } from '../admin/collections.ts'
 import type { ClientCore } from '../client-core.ts'
 import { storedDocument, storedQuery } from '../live/stored-form.ts'
 import { OPTIONS } from '../options/option-keys.ts'
-import type { CallOptions } from '../options/options.ts'
 import { partitionField } from '../options/partition-option.ts'
+import { refuseCallOptions } from '../options/transaction-option.ts'
 import {
   count,
   pageLimit,
   queryRequest,
   readPage,
-  routeOf,
   type CountOptions,
   type CountPrefixOptions,
   type QueryOptions,
@@ -50,9 +49,13 @@ import {
   type QueryRequest,
   type SendRead,
 } from '../reads/query.ts'
-import { bytesOfCursor, fillPage, type ScanPageOptions } from '../reads/scan-page.ts'
+import { bytesOfCursor, type ScanPageOptions } from '../reads/scan-page.ts'
 import { checkLimit, isReverse } from '../reads/scan-request.ts'
-import type { RangeOptions, ScannedRange } from '../transactions/transaction-scan.ts'
+import {
+  scanStored,
+  type RangeOptions,
+  type ScannedRange,
+} from '../transactions/transaction-scan.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import type { SelectionClient } from './collection-client.ts'
 
@@ -95,7 +98,7 @@ export class TransactionSelections implements SelectionClient {
     refuseCallOptions(options)
     const [limit, { cursor }] = [pageLimit(options), options]
     const request = queryRequest(this.core, { collection, index }, options)
-    if (this.isSnapshot) return readPage(this.tx.readStored, request, cursor, limit)
+    if (this.tx.isSnapshot) return readPage(this.tx.readStored, request, cursor, limit)
     const matches = await this.matches({ ...request, keysOnly: false }, cursor, limit + 1)
     const { stored, own, query, scope, positionOf, ...page } = matches
     const all = [...stored, ...own].map((row) => ({ row, position: positionOf(row)! }))
@@ -115,7 +118,7 @@ export class TransactionSelections implements SelectionClient {
     const name = typeof of === 'string' ? { collection: of, index: index! } : undefined
     ;(name ? OPTIONS.count : OPTIONS.countPrefix).require(options)
     refuseCallOptions(options)
-    if (this.isSnapshot) return count(this.core, name, options, this.tx.readStored)
+    if (this.tx.isSnapshot) return count(this.core, name, options, this.tx.readStored)
     const limit = checkLimit(options.limit)
     if (name === undefined) {
       const keys = { keyspace: options.keyspace!, ...partitionField(this.core, options) }
@@ -152,34 +155,19 @@ export class TransactionSelections implements SelectionClient {
     return { rows, readAt, cursor: last && cursorAt(scopeIn(id), last, readAt) }
   }
 
-  /** A snapshot transaction that has written runs again as a strict one, and behaves like that. */
-  private get isSnapshot(): boolean {
-    return this.tx.rangeRowsMax === Infinity && !this.tx.intendsToWrite
-  }
-
   private async keysIn(
     keys: Partition,
     range: { readonly start: Uint8Array; readonly end: Uint8Array; readonly reverse: boolean },
     limit: number,
   ): Promise<{ rows: KeyedEntry[]; hasMore: boolean; readAt: number; keyspaceId: number }> {
-    if (!this.isSnapshot) {
+    if (!this.tx.isSnapshot) {
       const { rows, range: read } = await this.scan(keys, range, limit)
       const { readAt, keyspaceId: id } = read
       return { rows, hasMore: rows.length === limit, readAt: readAt!, keyspaceId: id! }
     }
-    let id = 0
-    const request = { ...keys, ...range, prefix: keyBytes(this.prefix), keyOrder: true }
-    const page = await fillPage(limit, undefined, (cursor, rows, take) =>
-      this.tx.readStored(
-        (time) => ({ scan: { ...request, cursor, limit: rows, ...time } }),
-        routeOf(keys),
-        ({ scan }) => {
-          id = scan!.keyspaceId!
-          take(scan!)
-        },
-      ),
-    )
-    return { ...page, hasMore: page.cursor !== undefined, keyspaceId: id }
+    const request = { ...keys, ...range, prefix: keyBytes(this.prefix) }
+    const page = await scanStored(this.tx.readStored, request, undefined, limit)
+    return { ...page, hasMore: page.cursor !== undefined }
   }
 
   /** @param wanted the number of stored matches that is enough */
@@ -257,11 +245,6 @@ export class TransactionSelections implements SelectionClient {
 }
 
 const NO_KEY = '' as Key
-
-function refuseCallOptions({ timeoutMs, signal }: CallOptions): void {
-  if (timeoutMs === undefined && signal === undefined) return
-  throw invalid('a step of a transaction takes no "timeoutMs" or "signal": pass them to transact')
-}
 
 function positionIn(scope: CursorScope, cursor: Uint8Array): Key | undefined {
   return cursor.length === 0 ? undefined : decodeKeyCursor(scope, cursor).key

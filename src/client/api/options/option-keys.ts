@@ -89,7 +89,11 @@ export const OPTIONS = {
   scan: new KnownKeys<ScanOptions>('the options of scan', { ...SCAN, pageRows: 1, order: 1 }),
   scanPage: new KnownKeys<ScanPageOptions>('the options of scanPage', { ...SCAN, cursor: 1 }),
   query: new KnownKeys<QueryOptions>('the options of query', { ...QUERY, cursor: 1 }),
-  queryAll: new KnownKeys<QueryAllOptions>('the options of queryAll', { ...QUERY, pageRows: 1 }),
+  queryAll: new KnownKeys<QueryAllOptions & { tx: unknown }>('the options of queryAll', {
+    ...QUERY,
+    pageRows: 1,
+    tx: 1,
+  }),
   count: new KnownKeys<CountOptions>('the options of a count by an index', COUNT),
   countPrefix: new KnownKeys<CountPrefixOptions>('the options of a count of keys', {
     ...KEYSPACE,

@@ -4,6 +4,7 @@
  */
 import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid } from '../../../base/errors.ts'
+import type { CallOptions } from './options.ts'
 
 interface Joinable {
   track<Result>(step: () => Promise<Result>, mustBeAwaited: boolean): Promise<Result>
@@ -38,9 +39,14 @@ export function refuseTransaction(options: unknown, key = 'tx'): void {
   if (!isTransaction(options) && !isTransaction(value)) return
   throw invalid(
     'this call cannot take part in the transaction that it was given: use a method of the ' +
-      'transaction, such as tx.put, or a call that has the option "tx", such as query, count and ' +
-      'list of the handle that kv.collection returns',
+      'transaction, such as tx.put, or a call that has the option "tx", such as query, queryAll, ' +
+      'count and list of the handle that kv.collection returns',
   )
+}
+
+export function refuseCallOptions({ timeoutMs, signal }: CallOptions): void {
+  if (timeoutMs === undefined && signal === undefined) return
+  throw invalid('a step of a transaction takes no "timeoutMs" or "signal": pass them to transact')
 }
 
 /** Runs `step`. If `tx` is a transaction, it fails with the step; see `Transaction.track`. */

@@ -160,8 +160,7 @@ export function queryAll(
   name: IndexName,
   options: QueryAllOptions,
 ): AsyncGenerator<KeyedEntry, void, undefined> {
-  const limit = checkLimit(options.limit)
-  const pageRows = checkPageRows('pageRows', options.pageRows ?? PAGE_ROWS_DEFAULT)
+  const { limit, pageRows } = queryAllLimits(options)
   const request = queryRequest(core, name, options)
 
   async function* rowsOf(interruption: Interruption): AsyncGenerator<KeyedEntry, void, undefined> {
@@ -281,6 +280,11 @@ export async function querySnapshot(
     await core.invoke(invocation, core.deadline({}), signal, (response) => take(response.query!))
   } while (cursor.length > 0 && rows.length < request.limit!)
   return { rows, readAt }
+}
+
+export function queryAllLimits(options: QueryAllOptions): { limit: number; pageRows: number } {
+  const pageRows = checkPageRows('pageRows', options.pageRows ?? PAGE_ROWS_DEFAULT)
+  return { limit: checkLimit(options.limit), pageRows }
 }
 
 export function pageLimit({ limit }: QueryOptions): number {

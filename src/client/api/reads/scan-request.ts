@@ -14,7 +14,7 @@ import {
   type ReadOptions,
 } from '../options/options.ts'
 
-const PAGE_ROWS_MAX = 10_000
+export const PAGE_ROWS_MAX = 10_000
 
 export type ScanRequest = wire.ScanRequest.$Properties
 export type ScanResponse = wire.ScanResponse.$Properties

@@ -2,6 +2,8 @@
  * A scan inside an interactive transaction. It merges the stored rows with the transaction's own
  * writes in scan order, and reads no further than its limit requires. The result depends only on
  * the keys up to the last returned row, so only that part of the range joins the read set.
+ *
+ * A snapshot transaction has neither writes nor a read set, so it can also scan all partitions.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, keyString, type Key } from '../../../base/ids.ts'
@@ -11,7 +13,9 @@ import { decodePartitionRule } from '../../dispatch/routes.ts'
 import { decodeKeyedRow, type Entry, type KeyedEntry } from '../../wire/entries.ts'
 import { boundsOf, toKey } from '../../wire/keys.ts'
 import { checkNumber } from '../options/options.ts'
-import { isReverse } from '../reads/scan-request.ts'
+import { routeOf, type SendRead } from '../reads/query.ts'
+import { fillPage, type ScanPageResult } from '../reads/scan-page.ts'
+import { boundBytes, isReverse, type ScanRequest } from '../reads/scan-request.ts'
 import { checkScannedPartition, sharedPrefix } from '../reads/partition-bounds.ts'
 import type { ScanOptions } from '../reads/scan.ts'
 import type { AddMatches } from './read-set.ts'
@@ -58,17 +62,64 @@ interface Range {
   readonly reverse: boolean
 }
 
-/** @throws `KEY_INVALID` unless `partitionOf` or a tag in the bounds selects a partition. */
-export function partitionKeyOf(options: RangeOptions | null | undefined): Key {
-  if (options?.partitionOf !== undefined) return toKey(options.partitionOf, 'partitionOf')
-  const { start, end } = boundsOf(options ?? {})
+/** A key of the partition that `partitionOf` or a tag in the bounds selects, if any. */
+export function partitionKeyOf(options: RangeOptions): Key | undefined {
+  if (options.partitionOf !== undefined) return toKey(options.partitionOf, 'partitionOf')
+  const { start, end } = boundsOf(options)
   const prefix = sharedPrefix({ start: keyBytes(start), end: keyBytes(end) })
-  if (determinesPartition(prefix, { kind: 'key' })) return prefix
-  throw new RingKvError(
+  return determinesPartition(prefix, { kind: 'key' }) ? prefix : undefined
+}
+
+export function noPartition(): RingKvError {
+  return new RingKvError(
     'KEY_INVALID',
-    'partitionOf is required unless the prefix has a complete {tag}: a scan in a transaction ' +
-      "reads one partition, as in tx.scan({ prefix: 'order:{user1}:' })",
+    'partitionOf is required unless the prefix has a complete {tag}: a scan in a strict ' +
+      "transaction reads one partition, as in tx.scan({ prefix: 'order:{user1}:' }). If the " +
+      "function only reads, pass { consistency: 'snapshot' } to transact",
   )
+}
+
+/** The stored rows of all partitions, in key order. */
+export async function scanAllPartitions(
+  send: SendRead,
+  keyspace: string,
+  options: RangeOptions,
+): Promise<KeyedEntry[]> {
+  const limit = limitOf(options, Number.MAX_SAFE_INTEGER)
+  const { start, end } = boundsOf(options)
+  const range = { start: keyBytes(start), end: keyBytes(end) }
+  const prefix = boundBytes(options.prefix, 'the prefix')
+  const request = { keyspace, prefix, ...range, reverse: isReverse(options) }
+  const rows: KeyedEntry[] = []
+  let cursor: string | undefined
+  do {
+    const wanted = Math.min(limit - rows.length, PAGE_ROWS_MAX)
+    const page = await scanStored(send, request, cursor, wanted)
+    rows.push(...page.rows)
+    cursor = page.cursor
+  } while (cursor !== undefined && rows.length < limit)
+  return rows
+}
+
+/** One page of stored rows in key order, and the id of their keyspace. */
+export async function scanStored(
+  send: SendRead,
+  request: ScanRequest,
+  start: string | undefined,
+  rows: number,
+): Promise<ScanPageResult & { readonly keyspaceId: number }> {
+  let keyspaceId = 0
+  const page = await fillPage(rows, start, (cursor, limit, take) =>
+    send(
+      (time) => ({ scan: { ...request, keyOrder: true, cursor, limit, ...time } }),
+      routeOf(request),
+      ({ scan }) => {
+        keyspaceId = scan!.keyspaceId!
+        take(scan!)
+      },
+    ),
+  )
+  return { ...page, keyspaceId }
 }
 
 export async function scanInTransaction(

@@ -46,7 +46,9 @@ import { bufferedWrite, operationsOf, Overlay, type BufferedWrite } from './over
 import type { FetchedRow } from './reservation.ts'
 import type { TransactionCalls } from './transaction-calls.ts'
 import {
+  noPartition,
   partitionKeyOf,
+  scanAllPartitions,
   scanInTransaction,
   type RangeOptions,
   type ScannedRange,
@@ -95,12 +97,15 @@ export interface TransactionRead extends KeyspaceOption {
 }
 
 /**
- * Options of `Transaction.scan`. Without `prefix`, `start` and `end`, the whole partition is
- * scanned.
+ * Options of `Transaction.scan`. Without `prefix`, `start` and `end`, the whole partition or
+ * keyspace is scanned.
  */
 export interface TransactionScan extends KeyspaceOption, KeyRange {
-  /** Any key of the partition to scan. The key need not exist. */
-  readonly partitionOf: KeyInput
+  /**
+   * Any key of the partition to scan. The key need not exist. Default: the partition of a complete
+   * `{tag}` in the bounds, or else, only with `consistency: 'snapshot'`, all partitions.
+   */
+  readonly partitionOf?: KeyInput | undefined
   /**
    * Stop after this many rows, from 1 to 1,000, or any number with `consistency: 'snapshot'`. The
    * commit then validates the range only as far as the last row. Default: no limit.
@@ -263,14 +268,17 @@ export class Transaction {
   /**
    * Returns rows of one partition in key order, including the transaction's own writes. The commit
    * verifies that no row in the range was added, changed or removed, so there are no phantoms.
+   * With `consistency: 'snapshot'`, it can return those of all partitions.
    * @throws `TXN_TOO_LARGE` if the scan of a strict transaction has to read more than 1,000 rows.
-   * @throws `KEY_INVALID` if the options select no partition, or two different ones.
+   * @throws `KEY_INVALID` if the options select two partitions or, in a strict transaction, none.
    */
-  scan<V = Value>(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry<V>[]>
-  scan<_V = Value>(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry[]>
-  scan(options: Partial<TransactionScan> | TransactionTagScan = {}): Promise<KeyedEntry[]> {
+  scan<V = Value>(options?: TransactionScan): Promise<KeyedEntry<V>[]>
+  scan<_V = Value>(options?: TransactionScan): Promise<KeyedEntry[]>
+  scan(options: TransactionScan = {}): Promise<KeyedEntry[]> {
     return this.call(async () => {
       SCAN_KEYS.require(options)
+      if (this.isSnapshot && partitionKeyOf(options) === undefined)
+        return scanAllPartitions(this.reads.page, this.core.keyspaceOf(options), options)
       return (await this.scanning(options)).rows
     })
   }
@@ -367,6 +375,11 @@ export class Transaction {
   /** @internal The most stored rows that a scan may pass; `Infinity` = nothing is validated. */
   get rangeRowsMax(): number {
     return this.reads.readSet.rangeRowsMax
+  }
+
+  /** @internal A snapshot transaction that has written runs again as a strict one, and is none. */
+  get isSnapshot(): boolean {
+    return this.rangeRowsMax === Infinity && !this.intendsToWrite
   }
 
   /** @internal Like `scan`, but may leave out the stored values. */
@@ -485,6 +498,7 @@ export class Transaction {
 
   private async scanning(options: RangeOptions): Promise<ScannedRange> {
     const key = partitionKeyOf(options)
+    if (key === undefined) throw noPartition()
     const keyspace = this.core.keyspaceOf(options)
     return this.reads.scan({ keyspace, key }, options.isFiltered === true, (readPage) =>
       scanInTransaction(key, options, {

@@ -103,7 +103,7 @@ describe('the option tx', () => {
       [kv, 'transact transactWithTimestamp', () => 1],
       [kv, 'transactOnce', {}],
       [kv, 'scan scanPage count watch deleteRange'],
-      [kv, 'query queryAll count', 'accounts', 'index'],
+      [kv, 'query count', 'accounts', 'index'],
       [accounts, 'watchQuery', 'index'],
       [accounts, 'watch'],
       [queue, 'get requeue discard', 'id'],
