@@ -11,6 +11,7 @@ export const READINGS = {
   totals: 'stores totals like other rows',
   'short-rows': 'reads the last cells of every short row as empty',
   'repeated-keys': 'lets a whole row replace an earlier one with the same key',
+  overwrite: 'lets numbered rows replace the stored values of their keys',
   'json-types': 'reads every cell that is valid JSON as JSON',
   rounding: 'rounds long numbers to the nearest double',
   'short-years': `reads a year of two digits as one from ${1900 + CENTURY_PIVOT} to ${1999 + CENTURY_PIVOT}`,

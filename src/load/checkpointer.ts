@@ -102,6 +102,7 @@ export function targetOf(
     ...((format === 'map' || format === 'etcd') && { format }),
     wholeRow,
     numberRows: flags.numberRows,
+    append: flags.append,
     document,
     prefix: flags.target?.prefix,
     headerLine,

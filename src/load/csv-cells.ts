@@ -109,11 +109,7 @@ export class CsvCells {
     const text = cell.trim()
     // An increment counts from 0 in a missing field, but fails on null.
     const absent = isCounter === true ? undefined : 'null'
-    if (text === DATABASE_NULL && !isQuoted) {
-      if (isKey) throw usageError(`the key is missing: it is ${DATABASE_NULL}`)
-      return absent
-    }
-    if (!isKey && missing.includes(text)) return absent
+    if ((text === DATABASE_NULL && !isQuoted) || missing.includes(text)) return absent
     if (isParent === true) {
       if (text === '') return absent
       if (/^[[{]/.test(text) && isJson(text)) return text
@@ -131,7 +127,7 @@ export class CsvCells {
       return absent
     }
     const plain =
-      kind === 'json' && !isKey ? this.inColumn(at, cell, () => this.dialect.json(at, cell)) : cell
+      kind === 'json' ? this.inColumn(at, cell, () => this.dialect.json(at, cell)) : cell
     const isValue = kind === 'json' && isJson(plain)
     if (!isValue && !isKey && MISSING.test(text) && text !== DATABASE_NULL) {
       this.textWords.set(text, name)

@@ -2,6 +2,7 @@
 import { parse, type Options } from 'csv-parse/sync'
 import { quoted } from '../base/printable.ts'
 import { usageError } from '../base/exit.ts'
+import { pathOf } from '../versions/json/text.ts'
 import { inQuotes, withoutPaddedQuotes } from './csv-quotes.ts'
 import { rivalHeader } from './csv-titles.ts'
 import { FEW_ROWS, RECORD_BYTES_MAX } from './record.ts'
@@ -73,9 +74,11 @@ export function layoutByHeader(
         wrapped && isWellQuoted(wrapped[1]!, delimiter) ? wrapped : [single, first]
       if (!text.includes(delimiter) && options.numberRows !== true) continue
       const names = cellsOf(text, delimiter, true).map(withoutPaddedQuotes)
-      const columnOf = (part: string): number => names.findIndex((name) => isAmong(name, [part]))
-      const keyColumn = keyChoicesOf(options).find((it) => !it.map(columnOf).includes(-1))
-      if (keyColumn === undefined) continue
+      const keyColumns = keyChoicesOf(options)
+        .map((parts) => parts.map((part) => columnOf(part, names)))
+        .find((columns) => !columns.includes(-1))
+      if (keyColumns === undefined) continue
+      const keyColumn = keyColumns.map((column) => names[column]!)
       const fields = names.map((name) => fieldNamed(name, { ...options, keyColumn }))
       if (!(options.wholeRow ?? fields.includes('value'))) continue
       if (options.headerLine === undefined && at > 0) {
@@ -90,7 +93,7 @@ export function layoutByHeader(
         delimiter,
         header: names,
         fields: named,
-        keyColumns: keyColumn.map(columnOf),
+        keyColumns,
         isPadded,
         isQuoted: text.includes('"'),
         ...place,
@@ -98,6 +101,13 @@ export function layoutByHeader(
     }
   }
   return undefined
+}
+
+/** The column with this name or, failing that, `a.b` for the JSON Pointer `/a/b`; -1 for none. */
+function columnOf(wanted: string, names: readonly string[]): number {
+  const named = (spelling: string): number => names.findIndex((name) => isAmong(name, [spelling]))
+  const column = named(wanted)
+  return column >= 0 ? column : named(pathOf(wanted)?.join('.') ?? wanted)
 }
 
 /** The text of each line, with the following lines where a quoted cell continues on them. */

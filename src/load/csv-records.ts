@@ -14,6 +14,7 @@ import { FEW_ROWS, type InputRecord } from './record.ts'
 import {
   checkUnused,
   isIgnored,
+  keyPartOfCell,
   OPTIONAL,
   rowOf,
   warnOfFraction,
@@ -141,7 +142,7 @@ function loadRowOf(
   bytesMax: number | undefined,
 ): LoadRow | undefined {
   const { record, raw } = row
-  const { fields, header, isPadded, delimiter } = layout
+  const { fields, header, keyColumns, isPadded, delimiter } = layout
   const cells = raw === undefined ? record : record.map((cell) => checkedCell(cell, raw, delimiter))
   const used = cells.findLastIndex((cell) => CONTENT.test(cell)) + 1
   if (used === 0 || repeatsHeader(cells, header)) return undefined
@@ -165,7 +166,6 @@ function loadRowOf(
     const text = options.target ? plainCell(cell) : cell
     return isPadded && !isQuoted(cell) ? text.trimEnd() : text
   }
-  const key = keyOfParts(layout.keyColumns.map(textAt), number)
   const texts: Fields = {}
   for (const [column, field] of fields.entries()) {
     const name = header[column]?.trim() ?? ''
@@ -175,15 +175,21 @@ function loadRowOf(
     else if (options.wholeRow !== true) checkUnused(name, options)
   }
   if (options.wholeRow === true) {
-    const members: Member[] = []
+    const members = new Map<number, Member>()
     for (const [column, cell] of header.entries()) {
       const name = cell.trim()
-      if (name === '' || isIgnored(name, options)) continue
+      if (!keyColumns.includes(column) && (name === '' || isIgnored(name, options))) continue
       const text = textAt(column)
-      members.push([name, reader.member(column, text, isQuoted(text))])
+      members.set(column, [name, reader.member(column, text, isQuoted(text))])
     }
-    return wholeRowOf(members, key, true, options, bytesMax)
+    const parts = keyColumns.map((column) => {
+      const [name, json] = members.get(column)!
+      return keyPartOfCell(textAt(column), json, name, options)
+    })
+    const key = keyOfParts(parts, number, options)
+    return wholeRowOf([...members.values()], key, true, options, bytesMax)
   }
+  const key = keyOfParts(keyColumns.map(textAt), number, options)
   const text = reader.value(fields.indexOf('value'), texts.value!)
   if (options.json === true || options.document === true) checkValueSize(text, bytesMax)
   const value = parseValue(text, options)

@@ -23,7 +23,7 @@ import {
 export interface DialectOptions extends AcceptOptions {
   readonly decimal?: (typeof DECIMAL_MARKS)[number] | undefined
   readonly dateOrder?: (typeof DATE_ORDERS)[number] | undefined
-  /** Words for a missing value in every column but the key. */
+  /** Words for a missing value in every column. */
   readonly missing?: readonly string[] | undefined
   readonly warn?: (text: string) => void
 }

@@ -145,6 +145,9 @@ function checkOptions(options: InputOptions): void {
     throw usageError('specify --key-column or --number-rows, not both')
   if (numberRows === true && wholeRow !== true)
     throw usageError('--number-rows needs --collection or --whole-row')
+  if (options.append !== undefined && numberRows !== true)
+    throw usageError('--append needs --number-rows: other rows have keys of their own')
+  if (options.append?.trim() === '') throw usageError('--append needs a name that is not empty')
   if (options.decimal !== undefined && (target ?? int ?? json ?? document) === undefined)
     throw usageError(
       '--decimal needs --collection, --int, --json or --document: other cells are text',

@@ -8,6 +8,7 @@ import { quoted } from '../base/printable.ts'
 import { describeValue } from '../base/describe-value.ts'
 import { bytesOfBase64, membersOfJson } from '../syntax/exact-json.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
+import { pathOf } from '../versions/json/text.ts'
 import { checkAccepted, errorAt, OptionNeeded } from './ambiguity.ts'
 import { valueOfBase64 } from './consul.ts'
 import type { JsonRecord } from './json-records.ts'
@@ -76,7 +77,9 @@ export async function detectCollection(
   const wrapped = isLines ? undefined : wrappedRecords([...members])
   const wrapsIds =
     wrapped !== undefined &&
-    keyChoicesOf(options).some((names) => names.every((name) => wrapped.text.includes(`"${name}"`)))
+    keyChoicesOf(options).some((names) =>
+      names.every((name) => wrapped.text.includes(`"${pathOf(name)?.[0] ?? name}"`)),
+    )
   if (wholeRow === true && wrapsIds && (await nextText()) === undefined)
     throw new OptionNeeded(
       `${wrapped.problem}, or use --format json to store one row, or --format map`,

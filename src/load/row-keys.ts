@@ -10,6 +10,8 @@ export interface KeyOptions {
   readonly keyColumn?: string | readonly string[] | undefined
   /** Whether the key is the number of the row. Invalid rows count, but no other lines. */
   readonly numberRows?: boolean | undefined
+  /** With `numberRows`: a name that sets the keys of this input apart from those of others. */
+  readonly append?: string | undefined
   /** With `wholeRow`: the key is the id of a document of this collection. */
   readonly target?: TargetCollection | undefined
 }
@@ -31,9 +33,18 @@ export function describeKeyColumns(options: KeyOptions): string {
     .join(' or ')
 }
 
+/** What precedes the number of a row in its key. */
+export function numberPrefix({ append }: KeyOptions): string {
+  return append === undefined ? '' : `${append}-`
+}
+
 /** @param number that of the row, which is the key if there are no parts */
-export function keyOfParts(parts: readonly KeyInput[], number: number): KeyInput {
-  if (parts.length <= 1) return parts[0] ?? String(number)
+export function keyOfParts(
+  parts: readonly KeyInput[],
+  number: number,
+  options: KeyOptions,
+): KeyInput {
+  if (parts.length <= 1) return parts[0] ?? `${numberPrefix(options)}${number}`
   if (!parts.every((part) => typeof part === 'string'))
     throw usageError('bytes cannot be part of a key of several columns')
   if (parts.every((part) => part.trim() === '')) throw usageError('the key is empty')

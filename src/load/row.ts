@@ -11,9 +11,10 @@ import type { KeyInput } from '../client/index.ts'
 import type { AnyValue } from '../client/wire/values.ts'
 import { usageError } from '../base/exit.ts'
 import { parseMoment } from '../syntax/times.ts'
-import { membersOfJson } from '../syntax/exact-json.ts'
+import { elementsOfJson, membersOfJson } from '../syntax/exact-json.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
 import { parseDocument, valueOfJson } from '../syntax/values.ts'
+import { pathOf, pointerOf } from '../versions/json/text.ts'
 import { checkAccepted, OptionNeeded, READINGS, type AcceptOptions } from './ambiguity.ts'
 import { consulValue } from './consul.ts'
 import { plainJson } from './extended-json.ts'
@@ -166,6 +167,7 @@ export function rowOfJson(
     (members.has('context') || members.has('token'))
   for (const name of unused) {
     const text = members.get(name)
+    if (isAmong(pointerOf([name]), keyColumnsOf(options))) continue
     if (text === 'null' || text === '""' || (isOutput && OUTPUT_ONLY.includes(name))) continue
     const isUnsetFlags = normalized(name) === 'flags' && text === '0'
     if (!isConsul || !(isUnsetFlags || isAmong(name, CONSUL_ONLY))) checkUnused(name, options)
@@ -214,7 +216,7 @@ export function keyAmong(
   number = 0,
 ): KeyInput {
   for (const names of keyChoicesOf(options)) {
-    const texts = names.map((name) => memberNamed(members, name))
+    const texts = names.map((name) => fieldAt(members, name))
     if (texts.includes(undefined)) continue
     if (
       options.target &&
@@ -225,9 +227,26 @@ export function keyAmong(
         'this row is from a dump and has its whole key: load it without --collection',
       )
     const parts = names.map((name, at) => keyPartOf(texts[at]!, name, options))
-    return keyOfParts(parts, number)
+    return keyOfParts(parts, number, options)
   }
   throw missingKey(members, options)
+}
+
+/** The JSON of the member with this name, or else of the field at this JSON Pointer. */
+function fieldAt(
+  members: readonly (readonly [string, string])[],
+  name: string,
+): string | undefined {
+  const named = memberNamed(members, name)
+  const [first, ...steps] = pathOf(name) ?? []
+  if (named !== undefined || first === undefined) return named
+  return steps.reduce(childOf, memberNamed(members, first))
+}
+
+function childOf(text: string | undefined, step: string): string | undefined {
+  if (text?.startsWith('{') === true) return memberNamed(membersOfJson(text), step)
+  const isElement = text?.startsWith('[') === true && /^(?:0|[1-9]\d*)$/.test(step)
+  return isElement ? elementsOfJson(text)[Number(step)] : undefined
 }
 
 /** The exact spelling is preferred to another letter case. */
@@ -240,22 +259,49 @@ function memberNamed(
 }
 
 function keyPartOf(text: string, name: string, options: RowOptions): KeyInput {
-  if (options.target === undefined) return keyOfJson(text, name)
-  const id = plainJson(text, name, options)
-  if (/^\{\s*"\$/.test(id))
+  const id = options.target ? plainJson(text, name, options) : text
+  if (options.target && /^\{\s*"\$/.test(id))
     throw usageError(
       `${quoted(name)} has a type without a text form; name another field with --key-column`,
     )
-  return keyOfJson(id, name)
+  return options.wholeRow === true && NUMBER.test(id) ? storedNumber(id) : keyOfJson(id, name)
+}
+
+/**
+ * The part of a whole row's key that a CSV cell gives: the value of its field, as text.
+ * @param json the field; undefined if it is left out
+ */
+export function keyPartOfCell(
+  cell: string,
+  json: string | undefined,
+  name: string,
+  options: RowOptions,
+): string {
+  const field = (json && options.target ? plainJson(json, name, options) : json)?.trim() ?? 'null'
+  if (field.startsWith('"')) return JSON.parse(field) as string
+  if (NUMBER.test(field)) return storedNumber(field)
+  if (field !== 'null') return /^[[{]/.test(field) ? cell : field
+  // One of several key columns may be empty.
+  if (cell.trim() === '') return ''
+  const shown = quoted(describeValue(name))
+  throw usageError(
+    `the key is missing: ${shown} is ${describeValue(cell.trim())}, which stands for no value; --text-column ${shown} keeps the text`,
+  )
+}
+
+/** A JSON number as JavaScript prints it after a read of its document: `1.0` and `1e0` are `1`. */
+function storedNumber(text: string): string {
+  if (/^-?\d+$/.test(text)) return textOfNumber(text)
+  return String(Number(text))
 }
 
 function missingKey(members: readonly (readonly [string, string])[], options: RowOptions): Error {
   const named = options.keyColumn === undefined ? [] : keyColumnsOf(options)
-  const absent = named.find((name) => memberNamed(members, name) === undefined)
+  const absent = named.find((name) => fieldAt(members, name) === undefined)
   const advice = [
     wrappedRecords(members)?.problem,
     options.keyColumn === undefined
-      ? `name the field of the key with --key-column${options.wholeRow === true ? ', or use --number-rows' : ''}`
+      ? `name the field of the key with --key-column, by a JSON Pointer if it is nested${options.wholeRow === true ? ', or use --number-rows' : ''}`
       : undefined,
   ].flatMap((text) => text ?? [])
   return usageError(
@@ -333,7 +379,12 @@ function keyOfJson(text: string, keyColumn: string): KeyInput {
   const key = valueOfJson(text)
   if (typeof key === 'bigint') return key.toString()
   if (typeof key === 'string' || key instanceof Uint8Array) return key
-  throw usageError(`${quoted(keyColumn)} must be a string, a number or {"bytes":"<base64>"}`)
+  const [inner] = text.startsWith('{') ? membersOfJson(text) : []
+  const pointer = inner && pointerOf([...(pathOf(keyColumn) ?? [keyColumn]), inner[0]])
+  const advice = pointer && `; --key-column ${quoted(describeValue(pointer))} names a field in it`
+  throw usageError(
+    `${quoted(keyColumn)} must be a string, a number or {"bytes":"<base64>"}${advice ?? ''}`,
+  )
 }
 
 function textOfJson(field: Field, text = 'null'): string {

@@ -60,6 +60,15 @@ export function membersOfJson(text: string): [name: string, text: string][] {
   return members
 }
 
+/** The text of each element. @param text a valid JSON array, trimmed */
+export function elementsOfJson(text: string): string[] {
+  const reader = new JsonReader(text)
+  const elements: string[] = []
+  for (let more = reader.open(']'); more; more = reader.next(']'))
+    elements.push(runToCompletion(reader.raw()))
+  return elements
+}
+
 export function intOfText(text: string): bigint {
   return orUsageError(() => notation.intOf(text))
 }

@@ -161,8 +161,8 @@ describe('kvctl load: the dialect of a CSV file', () => {
       )
     assert.deepEqual(await column('zip', ['NA']), { values: ['NA'], errors: '', warnings: '' })
     assert.match((await column('price', ['-'])).errors, /--missing/)
-    assert.deepEqual((await load('id,zip,price\n-,-,-\n', { missing: ['-'] })).documents, {
-      'é:-': { id: '-', zip: null, price: null },
+    assert.deepEqual((await load('id,zip,price\na,-,-\n', { missing: ['-'] })).documents, {
+      'é:a': { id: 'a', zip: null, price: null },
     })
   })
 

@@ -124,6 +124,162 @@ describe('kvctl load: a key of several columns', () => {
   })
 })
 
+describe('kvctl load: the key of a whole row', () => {
+  /** Each document's id, beside the text of its key field. */
+  const idsOf = (documents: object, name: string) =>
+    Object.entries(documents).map(([key, document]) => [key.slice(2), String(document[name])])
+
+  it('has the number that a CSV cell means, as its field does', async () => {
+    const locales = { comma: 'de-DE', point: 'en-US' } as const
+    const law = fc.property(
+      fc.uniqueArray(fc.integer({ min: -9e8, max: 9e8 }), { minLength: 1, maxLength: 5 }),
+      fc.constantFrom(1, 100),
+      fc.constantFrom('comma', 'point'),
+      fc.constantFrom('price', 'views', 'untyped'),
+      fc.constantFrom(0, 2),
+      async (units, scale, decimal, name, minimumFractionDigits) => {
+        const numbers = units.map((it) => it / scale)
+        const cells = numbers.map((it) =>
+          it.toLocaleString(locales[decimal], { minimumFractionDigits }),
+        )
+        const text = `${name};note\n${cells.map((cell) => `${cell};x\n`).join('')}`
+        const options = { decimal, json: true }
+        const single = await load(text, { ...options, keyColumn: name })
+        assert.deepEqual(
+          idsOf(single.documents, name),
+          numbers.map((it) => [`${it}`, `${it}`]),
+        )
+        const pair = await load(text, { ...options, keyColumn: ['note', name] })
+        assert.deepEqual(
+          idsOf(pair.documents, name),
+          numbers.map((it) => [`x#${it}#`, `${it}`]),
+        )
+      },
+    )
+    await fc.assert(law, runs(100))
+  })
+
+  it('is the text of its field, whatever the type of its column', async () => {
+    for (const [name, cell, options, id] of [
+      ['price', '007', {}, '7'],
+      ['price', '9223372036854775807', {}, '9223372036854775807'],
+      ['sold', 'WAHR', {}, 'true'],
+      ['at', '3.4.2026', { dateOrder: 'dmy' }, '2026-04-03'],
+      ['zip', '1.000', { json: true, decimal: 'comma' }, '1.000'],
+      ['sku', '1.000', { decimal: 'comma' }, '1.000'],
+      ['sku', '1.000', { json: true, decimal: 'comma', textColumn: ['sku'] }, '1.000'],
+      ['sku', '007', { json: true }, '007'],
+      ['sku', ' 5.0', { json: true }, '5'],
+      ['sku', '"""a"""', { json: true }, 'a'],
+      ['sku', 'NA', {}, 'NA'],
+      ['sku', 'NA', { missing: ['NA'], textColumn: ['sku'] }, 'NA'],
+    ] as const) {
+      const { documents } = await load(`${name};n\n${cell};x\n`, { ...options, keyColumn: name })
+      assert.deepEqual(idsOf(documents, name), [[id, id]])
+    }
+  })
+
+  it('stops the load if its cell is ambiguous', async () => {
+    const loading = load('id;n\n1.000;x\n', { json: true })
+    await assert.rejects(loading, /--decimal point for 1.000, or --decimal comma for 1000/)
+  })
+
+  it('is missing if its cell stands for no value, unless an empty one is a part of it', async () => {
+    for (const [name, cell, options] of [
+      ['sku', '-', { missing: ['-'] }],
+      ['sku', '-', { missing: ['-'], ignoreColumn: ['sku'] }],
+      ['sku', 'null', { json: true }],
+      ['sku', '\\N', {}],
+      ['price', 'NA', {}],
+      ['views', 'NA', {}],
+    ] as const) {
+      for (const keyColumn of [name, ['n', name]]) {
+        const { documents, errors } = await load(`${name},n\n${cell},x\n`, {
+          ...options,
+          keyColumn,
+        })
+        assert.deepEqual(documents, {})
+        assert.match(errors, /^line 2: the key is missing: .*--text-column/)
+      }
+    }
+    const { documents } = await load('price,n\n,x\n', { keyColumn: ['n', 'price'] })
+    assert.deepEqual(documents, { 'é:x##': { price: null, n: 'x' } })
+  })
+
+  it('is the same for every spelling of a JSON number', async () => {
+    for (const [id, spellings] of [
+      ['1', ['1', '1.0', '1e0', '0.10E+1']],
+      ['0', ['-0', '-0.0', '0e5']],
+      ['-2.5', ['-2.50', '-25e-1']],
+      ['10000000000000000', ['1.0E+16', '10000000000000000']],
+      ['9007199254740993', ['9007199254740993']],
+    ] as const) {
+      for (const text of spellings) {
+        for (const json of [text, `{"$numberDouble":"${text}"}`, `{"$numberDecimal":"${text}"}`])
+          assert.deepEqual(idsOf((await load(`{"_id":${json}}`)).documents, '_id'), [[id, id]])
+        const { rows } = await read(`{"id":${text}}`, { keyColumn: 'id', wholeRow: true })
+        assert.equal(rows[0]!.key, id)
+      }
+    }
+  })
+})
+
+describe('kvctl load: a key from a JSON Pointer', () => {
+  it('is found at any depth of objects and arrays', async () => {
+    const step = fc.oneof(fc.nat(2), fc.string({ unit: fc.constantFrom(...'a0/~.*é "'.split('')) }))
+    const law = fc.property(fc.array(step, { maxLength: 4 }), fc.nat(2), async (steps, indent) => {
+      const inner = steps.reduceRight<unknown>(
+        (child, at) =>
+          typeof at === 'number'
+            ? [...Array<string>(at).fill('no'), child]
+            : { z: 'no', [at]: child },
+        'yes',
+      )
+      const escaped = steps.map((it) => `/${`${it}`.replaceAll('~', '~0').replaceAll('/', '~1')}`)
+      const row = { id: 'no', Item: inner }
+      const keyColumn = `/Item${escaped.join('')}`
+      const { documents } = await load(JSON.stringify([row], null, indent), { keyColumn })
+      assert.deepEqual(documents, { 'é:yes': row })
+    })
+    await fc.assert(law, runs(100))
+  })
+
+  it("keys DynamoDB's export by its partition and sort keys", async () => {
+    const row = { Item: { user: { S: 'ada' }, n: { N: '7' } } }
+    const text = `${JSON.stringify(row)}\n{"Item":{"user":{"S":"bob"}}}\n`
+    const { documents, errors } = await load(text, { keyColumn: ['/Item/user/S', '/Item/n/N'] })
+    assert.deepEqual(documents, { 'é:ada#7#': row })
+    assert.equal(errors, 'line 2: "/Item/n/N" is missing')
+    assert.match((await load(text)).errors, /--key-column, by a JSON Pointer/)
+    assert.match((await load(text, { keyColumn: '/Item/user' })).errors, /"\/Item\/user\/S" names/)
+    const scan = JSON.stringify({ Items: [row.Item], Count: 1 })
+    await assert.rejects(load(scan, { keyColumn: '/user/S' }), /jq '\.Items'/)
+  })
+
+  it('is missing where the pointer leads nowhere', async () => {
+    for (const keyColumn of ['/a/2', '/a/01', '/a/-', '/a/length', '/a/0/0', '/b', '/a~'])
+      assert.match((await load('{"a":["x","y"]}', { keyColumn })).errors, /is missing$/)
+  })
+
+  it('yields to a field of that name, and names a CSV column', async () => {
+    for (const [text, keyColumn] of [
+      ['{"a":{"b":"no"},"/a/b":"yes"}', '/a/b'],
+      ['a.b,/a/b\nno,yes\n', '/a/b'],
+      ['id,a.b\nno,yes\n', '/a/b'],
+      ['{"_id":{"user":{"$oid":"yes"}}}', '/_id/user'],
+    ] as const)
+      assert.deepEqual(Object.keys((await load(text, { keyColumn })).documents), ['é:yes'])
+  })
+
+  it('also keys a single value, and loses no other field', async () => {
+    for (const text of ['{"id":"a","value":"x"}', 'id,value\na,x\n'])
+      assert.deepEqual((await read(text, { keyColumn: '/id' })).pairs, [['a', 'x']])
+    const [text, keyColumn] = ['{"meta":{"id":"a","n":1},"value":"x"}', '/meta/id']
+    await assert.rejects(read(text, { keyColumn }), /"meta" would be lost/)
+    assert.deepEqual((await read(text, { keyColumn, valueColumn: 'value' })).pairs, [['a', 'x']])
+  })
+})
+
 describe('kvctl load: numbered rows', () => {
   const ROWS = ['name,city,n', 'Ada,"Oslo, NO",1', 'Ada,"Oslo, NO",1', 'Bob,Rome,2']
   const ada = { name: 'Ada', city: 'Oslo, NO', n: '1' }
@@ -185,6 +341,8 @@ describe('kvctl load: numbered rows', () => {
       [{ numberRows: true }, /needs --collection or --whole-row/],
       [{ ...NUMBERED, keyColumn: 'a' }, /not both/],
       [{ ...NUMBERED, format: 'map' }, /has no columns/],
+      [{ wholeRow: true, append: 'a' }, /--append needs --number-rows/],
+      [{ ...NUMBERED, append: '' }, /not empty/],
       [NUMBERED, /jq '\.rows'/],
     ] as const)
       await assert.rejects(read('{"rows":[{"a":1}]}', options), message)

@@ -74,6 +74,22 @@ export const CLIENTS: MutantGroup = {
       caughtBy: { tests: ['test/load/load-keys.test.ts'] },
     },
     {
+      name: 'numbered-row-put-blindly',
+      rule: 'a numbered row does not replace one that another load has just stored',
+      where: 'src/load/numbered-rows.ts',
+      find: 'actor: this.author, ifAbsent }',
+      put: 'actor: this.author }',
+      caughtBy: { tests: ['test/load/numbered-rows.test.ts'] },
+    },
+    {
+      name: 'numbered-row-overtakes',
+      rule: 'no numbered row is stored after the one that stops its load',
+      where: 'src/load/numbered-rows.ts',
+      find: '[this.kv.get(key), this.compared]',
+      put: '[this.kv.get(key)]',
+      caughtBy: { tests: ['test/load/numbered-rows.test.ts'] },
+    },
+    {
       name: 'one-row-decides-dialect',
       rule: 'no single row of a CSV file decides how the others are read',
       where: 'src/load/dialect.ts',

@@ -15,12 +15,14 @@ import {
   exitCodeOf,
   usageError,
 } from '../../../base/exit.ts'
+import type { RingKvClient } from '../../../client/index.ts'
 import { READINGS, type Reading } from '../../../load/ambiguity.ts'
 import { QUOTE_MODES } from '../../../load/csv-quotes.ts'
 import { dryRunTarget } from './dry-run.ts'
 import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from '../../../load/input.ts'
 import { LoadCheckpoint } from '../../../load/load-checkpoint.ts'
-import { Loader, loadFailure } from '../../../load/loader.ts'
+import { Loader, loadFailure, type LoaderOptions } from '../../../load/loader.ts'
+import { authorOfFile, NumberedRows } from '../../../load/numbered-rows.ts'
 import { isAmong } from '../../../load/row.ts'
 import { DATE_ORDERS, DECIMAL_MARKS } from '../../../load/spellings.ts'
 import { TargetCollection } from '../../../load/target-collection.ts'
@@ -34,6 +36,7 @@ import { formatSeconds, parseCount } from '../../../syntax/units.ts'
 import { Checkpointer, resolveEarlierWrites, targetOf } from '../../../load/checkpointer.ts'
 
 interface LoadFlags extends InputOptions {
+  readonly actor?: string | undefined
   readonly collection?: string
   readonly dryRun?: boolean
   readonly inFlight: string
@@ -57,10 +60,14 @@ export function addLoadCommand(program: KvctlCommand): void {
     .option('--collection <name>', 'store each row as a document of this collection')
     .option(
       '--key-column <name>',
-      'column or JSON field that contains the key (default: key; repeatable)',
+      'column, JSON field or JSON Pointer that contains the key (default: key; repeatable)',
       keyColumns,
     )
     .option('--number-rows', "use the row's number, from 1, as the key of a whole row")
+    .option(
+      '--append <name>',
+      'with --number-rows, keep the rows of other files: the keys are NAME-1, NAME-2 and so on',
+    )
     .option(
       '--value-column <name>',
       'column or JSON field that contains the value; other fields are then ignored',
@@ -131,6 +138,7 @@ The input is JSON Lines, a JSON array, CSV or TSV, in UTF-8. A row has these fie
              an expired row is counted but not stored
   keyspace   optional
 A later value for a key replaces an earlier one, but a whole row with a repeated key stops the load.
+With --number-rows, a load stops before it replaces a row of another file; --append keeps both.
 Several --key-column form the key that orderedKey makes of their texts, such as NO#2024#.
 The input may also be one JSON object that maps keys to values, or the output of
 "consul kv export" or "etcdctl get -w json".
@@ -150,14 +158,16 @@ ${Object.entries(READINGS)
 Examples:
   kvctl load offers.csv --collection offers
   kvctl load sales.csv --collection sales --key-column country --key-column year
+  kvctl load february.csv --collection sales --number-rows --append february
+  kvctl load dynamodb.json --collection orders --key-column /Item/id/S
   kvctl load users.jsonl
   kvctl load prices.csv --key-column sku --value-column cents --int --dry-run
   kvctl load products.json --key-column id --whole-row
   kvctl scan user: -o json | kvctl load --endpoints other:7401`,
     )
     .run(async (session, file: string | undefined, flags: LoadFlags, self: KvctlCommand) => {
-      const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
-      await load(session, file === '-' ? undefined : file, { ...flags, keyspace })
+      const { keyspace, actor } = self.optsWithGlobals<{ keyspace?: string; actor?: string }>()
+      await load(session, file === '-' ? undefined : file, { ...flags, keyspace, actor })
     })
 }
 
@@ -215,15 +225,19 @@ async function load(
   }
   const skip = firstLine(earlier?.line ?? 0, unit, flags, output)
   const checkText = objectTextCheck(session)
-  const loader = new Loader(kv ?? dryRunTarget(output), skip, {
+  const common = {
     inFlight,
+    now: () => kv?.dispatcher.clusterClock.now() ?? systemClock.wallMicros(),
+    valueBytesMax: async () => (kv && (await valueLimitOf(session))) ?? REQUEST_BYTES_MAX,
+  }
+  const numbered = kv && (await numberedRows(kv, options, skip, common))
+  const loader = new Loader(numbered ?? kv ?? dryRunTarget(output), skip, {
+    ...common,
     errorsMax,
     hasUniqueKeys:
       options.wholeRow === true &&
       flags.numberRows !== true &&
       flags.accept?.includes('repeated-keys') !== true,
-    now: () => kv?.dispatcher.clusterClock.now() ?? systemClock.wallMicros(),
-    valueBytesMax: async () => (kv && (await valueLimitOf(session))) ?? REQUEST_BYTES_MAX,
     check:
       kv && isUntyped === true ? (row) => checkText(row.key, row.value, row.keyspace) : undefined,
     onPut: (keyspace) => checkpoint?.writesTo(keyspace ?? kv!.core.defaults.keyspace),
@@ -260,6 +274,33 @@ async function load(
       'lines that an earlier run of this load reported as invalid were not stored',
     )
   }
+}
+
+/**
+ * The target that protects the rows of other files, if the load needs one. A file is compared with
+ * them to its end first, so that a refused load leaves none of its rows under free numbers.
+ */
+async function numberedRows(
+  kv: RingKvClient,
+  options: LoadFlags,
+  skip: number,
+  common: Pick<LoaderOptions, 'inFlight' | 'now' | 'valueBytesMax'>,
+): Promise<NumberedRows | undefined> {
+  if (options.numberRows !== true || options.accept?.includes('overwrite') === true)
+    return undefined
+  const file = options.isPipe === true ? undefined : options.file
+  const author =
+    file === undefined || options.actor !== undefined ? undefined : await authorOfFile(file)
+  const rows = await NumberedRows.open(kv, options, author)
+  if (file === undefined || !rows.mayCollide) return rows
+  // The load itself reports the invalid rows.
+  const loader = new Loader(rows.dryRun, skip, { ...common, errorsMax: Infinity, onBadLine() {} })
+  try {
+    await loader.run((await openInput(createReadStream(file), options)).records)
+  } catch (error) {
+    throw loadFailure(error, { after: '\nthis run stored nothing' })
+  }
+  return rows
 }
 
 /** The cluster's `valueBytes`; undefined if it is unavailable, or the user may not see it. */
