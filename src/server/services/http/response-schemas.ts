@@ -183,7 +183,9 @@ export const newOperation = z.object({ operation: operationId, expiry: timestamp
 export const accessToken = z.object({ token: z.string(), expiresInMs: count })
 
 export const progress = z.object({
-  resolved: timestamp.describe('Every change up to this timestamp has been delivered.').optional(),
+  resolved: timestamp.describe(
+    'Every change up to this timestamp has been delivered; 0 until it is known.',
+  ),
   uncovered: count.describe('The number of ranges whose shard has no reachable leader.').optional(),
 })
 

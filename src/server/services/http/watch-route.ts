@@ -79,7 +79,7 @@ async function watch(request: ApiRequest<WatchQuery>): Promise<Reply | undefined
     const first = events.next()
     await (resumedAt === undefined ? first : inTime(scheduler, RESUME_CHECK_MS, first))
     if (responder.isHead) return { status: 200, headers: HEADERS }
-    const start = resumedAt === undefined ? '' : eventOf('progress', {}, resumedAt)
+    const start = resumedAt === undefined ? '' : eventOf('progress', { resolved: 0 }, resumedAt)
     await stream(request, `retry: ${RECONNECT_MS}\n${start}`, events, first)
     return undefined
   } finally {
@@ -167,7 +167,7 @@ function* textsOf(
       const id = opaqueText(change === changes.at(-1) ? token : events.tokenAfter(change))
       yield eventOf(change.data.value ? 'put' : 'delete', change.data, id)
     }
-    const progress = { resolved: resolved || undefined, uncovered: uncovered || undefined }
+    const progress = { resolved, uncovered: uncovered || undefined }
     yield eventOf('progress', progress, opaqueText(token))
   }
 }

@@ -13,7 +13,7 @@ describe('a watch over HTTP', () => {
   afterEach(() => sources.splice(0).forEach((source) => source.close()))
 
   async function watch(query: string, lastEventId?: string) {
-    const events: { type: string; id: string; key?: string; value?: unknown; code?: string }[] = []
+    const events: { type: string; id: string; [member: string]: unknown }[] = []
     const source = new EventSource(`http://127.0.0.1:${api.port}${BASE}/watch?${query}`, {
       fetch: (url, init) =>
         fetch(url, {
@@ -60,6 +60,19 @@ describe('a watch over HTTP', () => {
     const resumed = await watch(`prefix=w&from=${now}`, first!.id)
     await api.until(() => resumed.changes().length === 2)
     assert.deepEqual([resumed.events[0]!.type, resumed.changes()], ['progress', expected])
+  })
+
+  it('has a resolved timestamp in every progress event, which is 0 until it is known', async () => {
+    const { id } = (await watch('prefix=w')).events[0]!
+    for (const [query, lastId] of [['prefix=w'], ['prefix=w&initial=true'], ['prefix=w', id]]) {
+      const { events } = await watch(query!, lastId)
+      const resolved = () =>
+        events.filter(({ type }) => type === 'progress').map((it) => it['resolved'])
+      await api.ok('PUT /keys/w', 'a')
+      await api.until(() => resolved().some(Boolean))
+      assert(resolved().every(Number.isSafeInteger), JSON.stringify(events))
+      if (lastId !== undefined) assert.equal(resolved()[0], 0)
+    }
   })
 
   it('with initial, sends the rows, synced and changes, and resumes after any of them', async () => {
