@@ -259,8 +259,8 @@ async function startIndexBuild(): Promise<void> {
     await engine.write(new WriteBatch().delete(INDEX_STATE_KEY))
     await engine.flush()
     await engine.close()
-    const { bavail, bsize } = statfsSync(node.data)
-    const reserve = `${Math.floor((0.7 * bavail * bsize) / 2 ** 20)}MiB`
+    const { bavail, frsize } = statfsSync(node.data)
+    const reserve = `${Math.floor((0.7 * bavail * frsize) / 2 ** 20)}MiB`
     node.process = node.spawn(['--log-file', node.logFile, '--disk-reserve', reserve])
   }
   await cluster.waitUntilHealthy()

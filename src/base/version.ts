@@ -1,8 +1,8 @@
 /** The software version, which nodes report to each other and to clients. */
 export const VERSION = '0.18.0'
 
-/** The oldest major version of Node.js that runs the programs, as in package.json. */
-export const NODE_MAJOR_MIN = 26
+/** The oldest Node.js that runs the programs, as in package.json. It added `statfs.frsize`. */
+export const NODE_MIN = { major: 26, minor: 1 }
 
 /**
  * The peer protocol version. Increment it when the previous release can no longer share a cluster

@@ -131,7 +131,7 @@ export const nodeFileSystem: FileSystem = {
   },
 
   async freeBytes(path: string): Promise<number> {
-    const { bavail, bsize } = await statfs(path)
-    return bavail * bsize
+    const { bavail, frsize } = await statfs(path)
+    return bavail * frsize
   },
 }

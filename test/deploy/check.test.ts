@@ -47,6 +47,7 @@ describe('the preflight check of a host', () => {
     ['glibc 2.36', 'glibc 2.28', 'libc: fail'],
     ['glibc 2.36', 'glibc 2.4', 'libc: fail'],
     ['node - v26.1.0', 'node - v24.9.0', 'Node.js: warn'],
+    ['node - v26.1.0', 'node - v26.0.0', 'Node.js: warn'],
     ['libatomic - yes', 'libatomic - no', 'libatomic: fail'],
     ['systemd - 252', 'systemd - none', 'systemd: fail'],
     ['synchronised - yes', 'synchronised - unknown', 'clock: warn'],

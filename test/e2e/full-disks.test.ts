@@ -58,8 +58,8 @@ describe('nodes whose disks are nearly full', function () {
 
   function fill(id: number): void {
     const path = current().node(id).data
-    const { bavail, bsize } = statfsSync(path)
-    writeFileSync(join(path, 'filler'), Buffer.alloc(bavail * bsize - RESERVE * 0.8))
+    const { bavail, frsize } = statfsSync(path)
+    writeFileSync(join(path, 'filler'), Buffer.alloc(bavail * frsize - RESERVE * 0.8))
   }
 
   /** Waits until status names this many full disks, one of them as its first cause. */

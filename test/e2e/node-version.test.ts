@@ -4,7 +4,8 @@ import { basename } from 'node:path'
 import manifest from '../../package.json' with { type: 'json' }
 import { deployProgram, kvbenchProgram, kvctlProgram, kvdProgram } from './harness/program.ts'
 
-const MAJOR = Number(manifest.engines.node.replace('>=', ''))
+const OLDEST = manifest.engines.node.replace('>=', '')
+const [MAJOR, MINOR] = OLDEST.split('.').map(Number) as [number, number]
 
 function runAs(version: string, program: string) {
   const pretend = `Object.defineProperty(process.versions, 'node', { value: '${version}' })`
@@ -20,11 +21,14 @@ describe('a program', () => {
     [deployProgram, 1],
   ] as const) {
     it(`runs only on the versions of Node.js that "engines" names: ${find.name}`, () => {
-      const { status, stdout, stderr } = runAs(`${MAJOR - 1}.9.0`, find())
-      assert.deepEqual([status, stdout], [refusal, ''])
-      const name = basename(find(), '.js')
-      assert.match(stderr, new RegExp(`^${name}: RingKV needs Node.js ${MAJOR} or newer.*\n$`))
-      assert.equal(runAs(`${MAJOR}.0.0`, find()).status, 0)
+      for (const version of [`${MAJOR - 1}.9.0`, `${MAJOR}.${MINOR - 1}.9`]) {
+        const { status, stdout, stderr } = runAs(version, find())
+        assert.deepEqual([status, stdout], [refusal, ''])
+        const name = basename(find(), '.js')
+        assert.match(stderr, new RegExp(`^${name}: RingKV needs Node.js ${OLDEST} or newer.*\n$`))
+      }
+      for (const version of [`${OLDEST}.0`, `${MAJOR + 1}.0.0`])
+        assert.equal(runAs(version, find()).status, 0)
     })
   }
 })

@@ -1,6 +1,6 @@
 /** The preflight rules: evaluates each fact about a host as pass, warn or fail, with a remedy. */
 import { posix } from 'node:path'
-import { NODE_MAJOR_MIN } from '../../base/version.ts'
+import { NODE_MIN } from '../../base/version.ts'
 import { cpusIn } from '../topology/cpu-list.ts'
 import { portsOf, type Host, type Node, type Topology } from '../topology/topology.ts'
 import { engineGlibc } from './glibc.ts'
@@ -86,8 +86,10 @@ function libatomic(facts: Facts): Evaluation {
 /** A host needs its own Node.js only for a package without one. `install.sh` tries that package. */
 function nodeJs(facts: Facts): Evaluation {
   const [found = 'none'] = facts.of('node')
-  if (Number.parseInt(found.slice(1)) >= NODE_MAJOR_MIN) return ['pass', found]
-  const need = `a package built with --no-node needs Node.js ${NODE_MAJOR_MIN} or newer`
+  const [major = NaN, minor = 0] = found.slice(1).split('.').map(Number)
+  if ((major === NODE_MIN.major ? minor - NODE_MIN.minor : major - NODE_MIN.major) >= 0)
+    return ['pass', found]
+  const need = `a package built with --no-node needs Node.js ${NODE_MIN.major}.${NODE_MIN.minor} or newer`
   return [found === 'none' ? 'pass' : 'warn', `${found}; ${need}`]
 }
 

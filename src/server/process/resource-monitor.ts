@@ -31,8 +31,8 @@ export class ResourceMonitor {
     this.measureCpuLoad()
     const reserve = await this.measureReserve()
     try {
-      const { bavail, blocks, bsize } = await statfs(this.path)
-      const disk = { diskFreeBytes: bavail * bsize, diskTotalBytes: blocks * bsize }
+      const { bavail, blocks, frsize } = await statfs(this.path)
+      const disk = { diskFreeBytes: bavail * frsize, diskTotalBytes: blocks * frsize }
       this.latest = { ...this.latest, ...disk, ...reserve }
     } catch {
       // The disk may be unavailable for a moment; the last measurement stays in use.

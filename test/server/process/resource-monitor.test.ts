@@ -1,8 +1,31 @@
 import assert from 'node:assert/strict'
+import fs from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
+import sinon from 'sinon'
 import { diskReserveOf } from '../../../src/server/common/context/environment.ts'
 import { ResourceMonitor } from '../../../src/server/process/resource-monitor.ts'
 import { isTooFullToBuild } from '../../../src/server/store/maintenance/index-worker.ts'
 import { DiskSpace } from '../../../src/server/store/replica/limits/disk-space.ts'
+import { nodeFileSystem } from '../../../src/storage/node-files.ts'
+
+describe('the size of a disk', () => {
+  afterEach(() => {
+    sinon.restore()
+    syncBuiltinESMExports()
+  })
+
+  it('is counted in its blocks, although virtiofs prefers larger transfers', async () => {
+    const virtiofs = { bsize: 1 << 20, frsize: 4096, blocks: 1000, bfree: 20, bavail: 10 }
+    sinon.stub(fs, 'statfs').resolves(virtiofs as never)
+    syncBuiltinESMExports()
+    const monitor = new ResourceMonitor('.')
+    monitor.close()
+    await monitor.measure()
+    const { diskFreeBytes, diskTotalBytes } = monitor.latest
+    assert.deepEqual([diskFreeBytes, diskTotalBytes], [40_960, 4_096_000])
+    assert.equal(await nodeFileSystem.freeBytes('.'), 40_960)
+  })
+})
 
 describe('the reserve that the engine needs', () => {
   it('pauses the build of an index only just above it', () => {
