@@ -51,19 +51,22 @@ export interface Scheduler {
 /**
  * The end-of-turn queue: first the work runs, then the callbacks that flush its output. The whole
  * process shares one queue. If output waited for another turn, every hop of every request would
- * take longer.
+ * take longer. The two steps are deferred separately, so that the promises which the work settles
+ * can add their output in between.
  *
- * If a callback throws, the remaining ones run in the next turn.
+ * If a callback throws, the remaining ones of its step run in the next turn.
  */
 export class EndOfTurnQueue {
   private readonly defer: (run: () => void) => void
   private readonly work: (() => void)[] = []
   private readonly flushes: (() => void)[] = []
   private deferred = false
-  private readonly run = () => this.runAll()
+  private readonly runWork = () => runDue(this.work)
+  private readonly runFlushes = () => this.endTurn()
 
   /**
-   * `defer` must run its argument after the pending events have been handled, never synchronously.
+   * `defer` must run its arguments in order, after the pending events have been handled and never
+   * synchronously.
    */
   constructor(defer: (run: () => void) => void) {
     this.defer = defer
@@ -84,13 +87,13 @@ export class EndOfTurnQueue {
   private schedule(): void {
     if (this.deferred) return
     this.deferred = true
-    this.defer(this.run)
+    this.defer(this.runWork)
+    this.defer(this.runFlushes)
   }
 
-  private runAll(): void {
+  private endTurn(): void {
     const { work, flushes } = this
     try {
-      runDue(work)
       runDue(flushes)
     } finally {
       this.deferred = false

@@ -16,7 +16,7 @@ describe('end-of-turn queue', () => {
   const record = (name: string) => () => void ran.push(name)
 
   function nextTurn(): string[] {
-    turns.shift()!()
+    for (const step of turns.splice(0, 2)) step()
     return ran.splice(0)
   }
 
@@ -56,9 +56,17 @@ describe('end-of-turn queue', () => {
     end.addWork(() => assert.fail('broken'))
     end.addWork(record('work'))
     end.addFlush(record('flush'))
-    assert.throws(nextTurn, /broken/)
-    assert.deepEqual(nextTurn(), ['work', 'flush'])
+    assert.throws(turns.shift()!, /broken/)
+    turns.shift()!()
+    assert.deepEqual(nextTurn(), ['flush', 'work'])
     assert.deepEqual(turns, [])
+  })
+
+  it('flushes in the same turn what the promises that its work settles have added', async () => {
+    const promise = new Promise<void>((resolve) => systemScheduler.endOfTurn(resolve))
+    void promise.then(() => systemScheduler.afterTurn(record('flush')))
+    await new Promise((done) => setImmediate(done))
+    assert.deepEqual(ran, ['flush'])
   })
 
   it('runs after pending events with the system scheduler', async () => {

@@ -13,6 +13,10 @@ describe('a frame queue', () => {
   let taken: (() => void)[]
   let queue: FrameQueue
 
+  function endTurn(): void {
+    for (const step of turns.splice(0)) step()
+  }
+
   beforeEach(() => {
     turns = []
     frames = []
@@ -47,26 +51,26 @@ describe('a frame queue', () => {
     end.addWork(() => add(2))
     end.addWork(() => add(3))
     assert.deepEqual(frames, [])
-    turns.shift()!()
+    endTurn()
     assert.deepEqual(frames, ['1,2,3'])
     assert.deepEqual(turns, [])
   })
 
   it('sends a message first added by the work of a turn in that same turn', () => {
     end.addWork(() => add(1))
-    turns.shift()!()
+    endTurn()
     assert.deepEqual(frames, ['1'])
   })
 
   it('closes a frame at the size limit', () => {
     for (const index of [1, 2, 3]) add(index, 600)
-    turns.shift()!()
+    endTurn()
     assert.deepEqual(frames, ['1,2', '3'])
   })
 
   it('batches while the reader is slow, and resumes when it accepts a frame', () => {
     for (let index = 1; index <= 6; index++) add(index, 1 << 10)
-    turns.shift()!()
+    endTurn()
     assert.deepEqual(frames, ['1', '2', '3', '4'], 'the limit of frames in flight')
     assert.ok(queue.unsentBytes > 2 << 10)
     taken.shift()!()

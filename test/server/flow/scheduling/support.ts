@@ -21,8 +21,8 @@ export class ManualLoop {
   /** Each turn takes a millisecond. */
   turns = 0
   readonly meters = new Meters()
-  private due: (() => void) | undefined
-  private readonly queue = new EndOfTurnQueue((run) => (this.due = run))
+  private readonly due: (() => void)[] = []
+  private readonly queue = new EndOfTurnQueue((run) => this.due.push(run))
   readonly work = testWork({
     clock: { monotonicMs: () => this.turns },
     scheduler: { afterTurn: (run) => this.queue.addFlush(run) },
@@ -30,16 +30,14 @@ export class ManualLoop {
   })
 
   get isIdle(): boolean {
-    return this.due === undefined
+    return this.due.length === 0
   }
 
   async turn(count = 1): Promise<void> {
     for (let i = 0; i < count; i++) {
       await promisesSettle()
-      const { due } = this
-      this.due = undefined
       this.turns++
-      due?.()
+      for (const step of this.due.splice(0)) step()
       await promisesSettle()
     }
   }
