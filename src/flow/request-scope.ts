@@ -6,6 +6,9 @@
  * timer, a promise or a response, saves `currentScope()` and resumes with `runInScope`. The scope
  * is passed on explicitly, unlike with AsyncLocalStorage: a request also schedules shared work,
  * such as a Raft turn, and a failure there must still end the process.
+ *
+ * The gateway does not read the current scope. It gets the scope as an argument, and enters it
+ * whenever it calls the router or waits in a queue.
  */
 import type { Scheduler } from '../base/clock.ts'
 import { FatalError } from '../base/errors.ts'
@@ -42,8 +45,6 @@ export interface RequestScope {
   readonly mapVersion?: number | undefined
   /** A command of this request was handed to the router, so it may reach a log. */
   commandSent(id: OperationId | undefined): void
-  /** `cleanUp` runs if the request fails by an exception. */
-  onFailure?(cleanUp: () => void): void
   /** Logs the exception, and responds with an error unless the request has its response. */
   failed(error: unknown): void
 }
@@ -67,6 +68,17 @@ export function runInScope(scope: RequestScope | undefined, run: () => void): vo
   } catch (error) {
     if (scope === undefined || error instanceof FatalError) throw error
     scope.failed(error)
+  } finally {
+    current = outer
+  }
+}
+
+/** Like `runInScope`, but the caller gets the exception. */
+export function callInScope(scope: RequestScope | undefined, run: () => void): void {
+  const outer = current
+  current = scope
+  try {
+    run()
   } finally {
     current = outer
   }

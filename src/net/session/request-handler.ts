@@ -3,6 +3,7 @@
  * requests from sessions and unary calls, and responds by request id. One handler serves both, so
  * the two calling styles cannot diverge.
  */
+import type { RequestScope } from '../../flow/request-scope.ts'
 import type { Identity } from '../grpc/caller.ts'
 import type { wire } from '../wire/protobuf.ts'
 
@@ -38,8 +39,9 @@ export interface RequestHandler {
    * Handles one request; `request.body` names the field that is set. Byte strings in it are views
    * into a frame, which is never modified and stays in memory as long as any view does. Must not
    * throw.
+   * @param ticket holds the request's memory, and confines its exceptions
    */
-  request(from: Requester, request: wire.Request): void
+  request(from: Requester, request: wire.Request, ticket?: RequestScope): void
 }
 
 /** The sender of requests on a session. It also receives routes and updates about this node. */

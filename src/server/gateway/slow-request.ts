@@ -5,7 +5,7 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import { DEFAULT_KEYSPACE_NAME } from '../../net/wire/request-context.ts'
 import { collectionNamed } from '../../placement/state/collections.ts'
 import type { ClusterState } from '../common/cluster/cluster-state.ts'
-import { attemptEndMs, timesOf, type FinishedRequest } from './request-trace.ts'
+import { attemptEndMs, timesOf, type FinishedRequest } from './shared/request-trace.ts'
 import { specOf } from './access/request-table.ts'
 
 /** Shorter stages are left out, in milliseconds. */

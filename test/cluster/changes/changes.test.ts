@@ -13,7 +13,6 @@ import { GatewayWatches } from '../../../src/server/gateway/watch/watches.ts'
 import type { GatewayContext } from '../../../src/server/gateway/shared/context.ts'
 import type { KvReplica } from '../../../src/server/store/replica/kv-replica.ts'
 import type { ReadReply } from '../../../src/shard/messages/request.ts'
-import { wire } from '../../../src/net/wire/protobuf.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { FixedPool } from '../../../src/server/flow/memory/pool.ts'
 
@@ -192,21 +191,20 @@ describe('changes of a shard', () => {
     assert(stale.kind === 'rejected' && stale.code === 'STALE_EPOCH')
   })
 
-  it('are buffered for no more watches of a gateway than the limit allows', () => {
+  it('are buffered for no more watches of a gateway than the limit allows', async () => {
     const { gateway } = cluster.running[0]!.node.requests as unknown as {
-      gateway: { context: GatewayContext }
+      gateway: { context: GatewayContext; watches: GatewayWatches }
     }
     const watches = new GatewayWatches(gateway.context, new FixedPool(5_000))
-    const client = cluster.client(1)
-    client.respond = () => undefined
-    const open = (watch: number): void =>
-      watches.poll(client, new wire.Request({ id: watch }), { watch })
-    open(1)
-    open(2)
-    assert.throws(() => open(3), { code: 'OVERLOADED' })
+    gateway.watches = watches
+    const client = cluster.client(cluster.running[0]!.id)
+    const open = (watch: number) => cluster.waitFor(client.ask({ watch: { watch } }))
+    await open(1)
+    await open(2)
+    await assert.rejects(open(3), { code: 'OVERLOADED' })
     assert.equal(watches.count, 2)
     watches.forget(client)
-    open(3)
+    await open(3)
     assert.equal(watches.count, 1)
     watches.close()
     assert.equal(watches.count, 0)

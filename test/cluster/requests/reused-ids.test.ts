@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { wire } from '../../../src/net/wire/protobuf.ts'
-import { GatewayContext } from '../../../src/server/gateway/shared/context.ts'
+import { ShardRouter } from '../../../src/server/common/routing/shard-router.ts'
 import type { RigClient } from '../rig/rig-client.ts'
 import { keysOfShards, RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 
@@ -284,18 +284,19 @@ describe('an operation id that is used for a second request', () => {
 
   it('deduplicates the retry of a request whose outcome was stored without a hash', async () => {
     await start()
-    const identify = sinon.stub(GatewayContext.prototype, 'identify')
-    identify.callsFake(function (this: GatewayContext, ...request) {
-      const identity = { ...identify.wrappedMethod.apply(this, request) }
-      delete identity.requestHash
-      return identity
+    const stubs = (['propose', 'proposeStep'] as const).map((method) => {
+      const stub = sinon.stub(ShardRouter.prototype, method)
+      return stub.callsFake(function (this: ShardRouter, token, command, ...rest) {
+        const older = { ...command, requestHash: undefined }
+        Reflect.apply(stub.wrappedMethod, this, [token, older, ...rest])
+      })
     })
     const sent = []
     for (const request of requests()) {
       const body = request(first.header())
       sent.push({ body, at: await ask(first, body) })
     }
-    identify.restore()
+    for (const stub of stubs) stub.restore()
     const stored = cluster.shards.flatMap((shard) => {
       const { outcomes, lastTimestamp } = cluster.leader(shard).replica.machine.internals
       return outcomes.views(lastTimestamp)

@@ -162,17 +162,17 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'minted-ids-never-acknowledged',
       rule: 'a gateway acknowledges the outcomes of the ids that it generates',
-      where: 'src/server/gateway/shared/context.ts',
-      find: 'lowWater: this.ids.lowWater(sent)',
+      where: 'src/server/gateway/shared/write-identity.ts',
+      find: 'lowWater: context.ids.lowWater(sent)',
       put: 'lowWater: 0',
       caughtBy: { tests: ['test/cluster/requests/unknown-outcomes.test.ts'] },
     },
     {
       name: 'minted-unknown-outcome-acknowledged',
       rule: 'an unknown outcome of a gateway-generated id remains resolvable',
-      where: 'src/server/gateway/shared/unary-writer.ts',
-      find: 'if (isInDoubt) this.ids.markUnknown(id, keep)',
-      put: 'if (isInDoubt) this.ids.acknowledge(id)',
+      where: 'src/server/gateway/shared/call.ts',
+      find: 'if (mayBeResolved) this.context.ids.markUnknown(id, keep)',
+      put: 'if (mayBeResolved) this.context.ids.acknowledge(id)',
       caughtBy: { tests: ['test/cluster/requests/unknown-outcomes.test.ts'] },
     },
     {

@@ -332,8 +332,8 @@ export const COMMIT: MutantGroup = {
       name: 'replaced-keyspace-denies-a-commit',
       rule: 'a commit to a dropped and recreated keyspace is rejected only if no earlier attempt has committed',
       where: 'src/server/gateway/txn/transactions.ts',
-      find: '    else call.recoverOutcome(outdated)',
-      put: '    else throw outdated',
+      find: 'return call.recoverOutcome(outdated)',
+      put: 'throw outdated',
       caughtBy: { tests: ['test/cluster/transactions/transaction-keyspaces.test.ts'] },
     },
     {
@@ -348,8 +348,8 @@ export const COMMIT: MutantGroup = {
       name: 'duplicate-gets-fresh-results',
       rule: 'a duplicate of a committed transaction is answered from the record, not from its own reads',
       where: 'src/server/gateway/txn/two-phase-commit.ts',
-      find: 'call.respondFromRecord(outcome)',
-      put: 'call.respondCommitted({ succeeded, results: [], timestamp: at })',
+      find: 'call.fromRecord(outcome)',
+      put: 'call.committed({ succeeded, results: [], timestamp: at })',
       caughtBy: { tests: [RESENDS] },
     },
     {
@@ -486,8 +486,8 @@ export const COMMIT: MutantGroup = {
       name: 'batch-get-at-latest-shard',
       rule: 'the rows of a batch read are a snapshot at its read timestamp',
       where: 'src/server/gateway/read/read-snapshot.ts',
-      find: "if ('error' in result || read.at !== 0) {",
-      put: "if ('error' in result || read.at >= 0) {",
+      find: 'if (read.at !== 0) return first',
+      put: 'if (read.at >= 0) return first',
       caughtBy: { tests: [READ_TIMESTAMPS] },
     },
     {

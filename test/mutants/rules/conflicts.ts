@@ -273,8 +273,8 @@ export const CONFLICTS: MutantGroup = {
       name: 'repeated-conflict-has-newer-context',
       rule: 'a repeated rejection carries the context of the version that the write conflicted with',
       where: 'src/server/gateway/write/explain-conflicts.ts',
-      find: 'newestAt(timestamp(logged.at - 1), (newest) => {',
-      put: 'newestAt(timestamp(0), (newest) => {',
+      find: 'timestamp(logged.at - 1)',
+      put: 'timestamp(0)',
       caughtBy: { tests: ['test/cluster/requests/sent-twice.test.ts'] },
     },
     {

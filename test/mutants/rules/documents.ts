@@ -200,7 +200,7 @@ export const DOCUMENTS_GROUP: MutantGroup = {
     {
       name: 'document-in-an-older-error',
       rule: 'an older SDK finds no document in an error',
-      where: 'src/server/gateway/shared/context.ts',
+      where: 'src/server/gateway/shared/call.ts',
       find: 'withDocumentsApart(encoded)',
       put: 'encoded',
       caughtBy: { tests: [CLUSTER] },

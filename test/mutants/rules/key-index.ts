@@ -155,7 +155,7 @@ export const KEY_INDEX: MutantGroup = {
       name: 'uncovered-tokens-not-requested',
       rule: 'the gateway asks again for the tokens that a reply does not cover',
       where: 'src/server/gateway/read/ordered-round.ts',
-      find: '        this.request(subtractRanges(ranges, reply.covered), attempt + 1)\n',
+      find: '      this.request(subtractRanges(ranges, reply.covered), attempt + 1)\n',
       put: '',
       caughtBy: { sim: { workloads: ['ordered'] } },
     },

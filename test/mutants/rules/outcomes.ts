@@ -19,7 +19,7 @@ export const OUTCOMES_GROUP: MutantGroup = {
     {
       name: 'false-condition-resolves-committed',
       rule: 'a conditional write whose condition was false is resolved as aborted',
-      where: 'src/server/gateway/txn/transactions.ts',
+      where: 'src/server/gateway/txn/outcomes.ts',
       find: ' || outcome.wroteNothing === true',
       put: '',
       caughtBy: { tests: [HTTP], sim: { workloads: ['outcomes'] } },
@@ -68,8 +68,8 @@ export const OUTCOMES_GROUP: MutantGroup = {
       name: 'range-delete-aborts-other-transaction',
       rule: 'the rejection of a range delete never drops a prepare record with the same id',
       where: 'src/server/gateway/write/range-deletion.ts',
-      find: '[{ shard: PLACEMENT_SHARD, token: this.range.token }]',
-      put: '[{ shard: PLACEMENT_SHARD, token: this.range.token }].slice(1)',
+      find: '[{ shard: PLACEMENT_SHARD, token }]',
+      put: '[{ shard: PLACEMENT_SHARD, token }].slice(1)',
       caughtBy: { tests: [REUSED] },
     },
     {
@@ -95,6 +95,14 @@ export const OUTCOMES_GROUP: MutantGroup = {
       find: 'sent, ANY_KEYSPACE)',
       put: 'sent)',
       caughtBy: { tests: [HTTP] },
+    },
+    {
+      name: 'put-overtakes-transaction',
+      rule: 'the requests of a session reach the router in their order',
+      where: 'src/server/gateway/txn/transactions.ts',
+      find: 'long.length > 0 && (await checkKeysExist(call, long))',
+      put: 'await checkKeysExist(call, long)',
+      caughtBy: { tests: ['test/cluster/requests/session-order.test.ts'] },
     },
   ],
 }

@@ -70,8 +70,8 @@ export const QUERIES: MutantGroup = {
       name: 'unbuilt-index-taken-for-empty',
       rule: 'the reply of a node that has not built the index is no result',
       where: ROUND,
-      find: 'else if (reply.isIndexed) {',
-      put: 'else if (reply.isIndexed || rest.query !== undefined) {',
+      find: 'if (reply.isIndexed) {',
+      put: 'if (reply.isIndexed || rest.query !== undefined) {',
       caughtBy: GATEWAY,
     },
     {

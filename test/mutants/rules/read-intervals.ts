@@ -85,8 +85,8 @@ export const READ_INTERVALS: MutantGroup = {
       name: 'interval-of-one-shard',
       rule: 'the interval of a request holds on all its shards',
       where: 'src/server/gateway/read/read-keys.ts',
-      find: 'intersection(valid, this.valid ?? valid)',
-      put: 'valid',
+      find: 'intersection(reply.valid, valid ?? reply.valid)',
+      put: 'reply.valid',
       caughtBy: { tests: [CLUSTER] },
     },
     {

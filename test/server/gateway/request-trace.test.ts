@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { nodeId, shardId } from '../../../src/base/ids.ts'
 import type { Attempt, Route } from '../../../src/base/request-timing.ts'
-import { traceOf } from '../../../src/server/gateway/request-trace.ts'
+import { traceOf } from '../../../src/server/gateway/shared/request-trace.ts'
 
 function noteOf(result: Partial<Attempt>): string | null | undefined {
   const attempt = { shard: shardId(1), node: nodeId(2), startMs: 0, endMs: 1, ...result }

@@ -4,7 +4,6 @@
  * A very large one waits here even without JSON, since decoding its lists may have taken a turn.
  */
 import type { Scheduler } from '../../../base/clock.ts'
-import { bindToScope } from '../../../flow/request-scope.ts'
 import { WaitQueue, type WaitQueueOptions } from '../../../flow/wait-queue.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { parseAhead, textLengthOf, type DocumentSource } from './document-codec.ts'
@@ -43,7 +42,7 @@ export class DocumentQueue {
 
   add(request: wire.Request, done: () => void): void {
     this.queued.add(request)
-    this.waiting.add({ done: () => this.parse(sourcesOf(request), bindToScope(done)) })
+    this.waiting.add({ done: () => this.parse(sourcesOf(request), done) })
     this.waiting.wake()
   }
 

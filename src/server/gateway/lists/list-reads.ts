@@ -2,42 +2,32 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { keyText } from '../../../base/ids.ts'
 import { describeValue } from '../../../base/describe-value.ts'
-import type { Requester } from '../../../net/session/request-handler.ts'
 import { encodeListRange } from '../codec/list-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { decodeGet } from '../codec/read-codec.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { notAList, type ListBounds } from '../../../versions/list-access.ts'
-import type { GatewayContext } from '../shared/context.ts'
 import { asNewest } from '../shared/row-contexts.ts'
 import { chooseReadTimestamp, isStrict } from '../read/read-timestamp.ts'
+import type { Call, Response } from '../shared/call.ts'
 
-export function readListRange(
-  context: GatewayContext,
-  from: Requester,
-  request: wire.Request,
+export async function readListRange(
+  call: Call,
   body: wire.GetRequest.$Properties,
   bounds: ListBounds,
-): void {
+): Promise<Response> {
+  const { context } = call
   const get = decodeGet(context.cluster, body)
   context.checkReadTime(get.at)
   const token = context.tokenOf(get.keyspace, get.keys[0]!)
   const read = isStrict(body)
     ? get
     : { ...get, at: chooseReadTimestamp(context, body, [token]), anyReplica: true }
-  const deadlineMs = context.deadlineOf(request)
-  context.router.read(token, read, deadlineMs, (reply) => {
-    if (reply instanceof RingKvError) {
-      context.respondError(from, request.id, reply)
-      return
-    }
-    const found = reply.rows[0]!
-    const row = get.at === 0 ? asNewest(get.keyspace, found, false) : found
-    const range = encodeListRange(row, bounds)
-    const keyspaceId = read.at === 0 ? 0 : read.keyspace
-    if (range === undefined) context.respondError(from, request.id, typeMismatch('the read', row))
-    else from.respond(request.id, { listRange: { ...range, readAt: reply.readAt, keyspaceId } })
-  })
+  const { rows, readAt } = await call.read(token, read)
+  const row = get.at === 0 ? asNewest(get.keyspace, rows[0]!, false) : rows[0]!
+  const range = encodeListRange(row, bounds)
+  if (range === undefined) throw typeMismatch('the read', row)
+  return { listRange: { ...range, readAt, keyspaceId: read.at === 0 ? 0 : read.keyspace } }
 }
 
 /** The error for a row whose value is not a list. */

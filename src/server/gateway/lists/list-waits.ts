@@ -2,7 +2,6 @@
 import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import { REQUEST_BYTES } from '../../flow/memory/pools.ts'
-import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
   DEFAULT_KEYSPACE_NAME,
@@ -15,6 +14,8 @@ import { ListWaitQueue, type ListWaiter } from './list-wait-queue.ts'
 import { qualifiedKey } from '../shared/shard-fragments.ts'
 import { PollerPool } from '../watch/shard-poller-set.ts'
 import { shuttingDownError } from '../watch/watches.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import type { Call, Response } from '../shared/call.ts'
 
 /** Maximum duration of one wait, in milliseconds. It bounds the state kept for a silent client. */
 const WAIT_MS_MAX = 30_000
@@ -35,8 +36,8 @@ export class ListWaits {
   }
 
   /** @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, OVERLOADED, SHUTTING_DOWN */
-  wait(from: Requester, request: wire.Request, body: wire.ListWaitRequest.$Properties): void {
-    const { context } = this
+  async wait(call: Call, body: wire.ListWaitRequest.$Properties): Promise<Response> {
+    const { context, from } = call
     if (this.isDraining) throw shuttingDownError()
     const keyspace = keyspaceOf(context.cluster, body.keyspace).id
     const key = keyOf(context.cluster, body.key)
@@ -47,25 +48,28 @@ export class ListWaits {
     if (!listWaits.take(bytes)) throw this.overloaded()
     const name = qualifiedKey(keyspace, key)
     const queue = this.queues.getOrInsertComputed(name, () => new ListWaitQueue(this.pool, list))
-    const waiter: ListWaiter = {
-      get isConnected() {
-        return from.connected
-      },
-      finish: (result) => {
-        if (!this.senders.delete(waiter)) return
-        timer.cancel()
-        listWaits.release(bytes)
-        queue.waiters.delete(waiter)
-        if (queue.waiters.size === 0) {
-          this.queues.delete(name)
-          queue.close()
-        }
-        this.respond(from, request.id, result)
-      },
-    }
-    const timer = this.limitTime(waiter, queue, request, body.waitMs || WAIT_MS_MAX)
-    this.senders.set(waiter, from)
-    queue.add(waiter)
+    const ready = await call.until<boolean>((done) => {
+      const waiter: ListWaiter = {
+        get isConnected() {
+          return from.connected
+        },
+        finish: (result) => {
+          if (!this.senders.delete(waiter)) return
+          timer.cancel()
+          listWaits.release(bytes)
+          queue.waiters.delete(waiter)
+          if (queue.waiters.size === 0) {
+            this.queues.delete(name)
+            queue.close()
+          }
+          done(result)
+        },
+      }
+      const timer = this.limitTime(waiter, queue, call.remainingMs, body.waitMs || WAIT_MS_MAX)
+      this.senders.set(waiter, from)
+      queue.add(waiter)
+    })
+    return { listWait: { ready } }
   }
 
   /** Call once per second. Ends the waits of clients that have disconnected. */
@@ -106,11 +110,10 @@ export class ListWaits {
   private limitTime(
     waiter: ListWaiter,
     queue: ListWaitQueue,
-    request: wire.Request,
+    timeoutMs: number,
     waitMs: number,
   ): Timer {
     const { scheduler } = this.context.router.options
-    const timeoutMs = request.timeoutMs || this.context.options.requestTimeoutMs
     const endMs = Math.min(waitMs, WAIT_MS_MAX, timeoutMs)
     const timeOut = (): void => waiter.finish(queue.isKnown ? false : unreadable())
     let timer = scheduler.after(endMs, () => {
@@ -119,17 +122,6 @@ export class ListWaits {
         timer = scheduler.after(Math.min(timeoutMs, WAIT_MS_MAX) - endMs, timeOut)
     })
     return { cancel: () => timer.cancel() }
-  }
-
-  private respond(from: Requester, id: number, result: boolean | RingKvError): void {
-    const { requests } = this.context.options.meters
-    if (result instanceof RingKvError) {
-      requests.countError('list_wait', result.code)
-      this.context.respondError(from, id, result)
-    } else {
-      requests.kinds.list_wait.succeeded++
-      from.respond(id, { listWait: { ready: result } })
-    }
   }
 
   private overloaded(): RingKvError {

@@ -8,91 +8,38 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { decodeConflictsRead, encodeLoggedConflict } from '../../../net/wire/conflict-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ConflictRecord } from '../../../shard/rows/conflict-codec.ts'
-import type { ReadReply } from '../../../shard/messages/request.ts'
 import type { ConflictSide } from '../../../versions/version.ts'
-import type { GatewayContext } from '../shared/context.ts'
-import { readKeys, type ReadKeysResult } from './read-keys.ts'
+import { readKeys } from './read-keys.ts'
+import type { Call, Response } from '../shared/call.ts'
+import { returnError } from '../shared/shard-caller.ts'
 
-type ConflictsReply = Extract<ReadReply, { kind: 'conflicts' }>
-
-export class GatewayConflicts {
-  private readonly context: GatewayContext
-
-  constructor(context: GatewayContext) {
-    this.context = context
-  }
-
-  read(from: Requester, request: wire.Request, body: wire.ConflictsRequest.$Properties): void {
-    const { context } = this
-    const read = decodeConflictsRead(context.cluster, body)
-    const deadlineMs = context.deadlineOf(request)
-    const token = context.tokenOf(read.keyspace, read.key)
-    context.router.read(token, read, deadlineMs, (reply) => {
-      if (reply instanceof RingKvError) context.respondError(from, request.id, reply)
-      else if (read.at === 0) this.respond(from, request.id, reply)
-      else this.respondInFull(from, request.id, reply, deadlineMs)
-    })
-  }
-
-  private respond(from: Requester, id: number, { records, since }: ConflictsReply): void {
-    const { cluster } = this.context
-    const conflicts = records.map((record) =>
-      encodeLoggedConflict(record, (keyspace) => cluster.keyspaceName(keyspace)),
-    )
-    from.respond(id, { conflicts: { conflicts, since } })
-  }
-
-  private respondInFull(
-    from: Requester,
-    id: number,
-    reply: ConflictsReply,
-    deadlineMs: number,
-  ): void {
-    const [record] = reply.records
-    if (record === undefined) {
-      this.respond(from, id, reply)
-      return
-    }
-    const { base, theirs, mine } = record.explanation
-    this.restoreSides(record, [base, theirs, record.merged], deadlineMs, (sides) => {
-      const [fullBase, fullTheirs, merged] = sides
-      const explanation = { ...record.explanation, base: fullBase, theirs: fullTheirs, mine }
-      this.respond(from, id, { ...reply, records: [{ ...record, explanation, merged }] })
-    })
-  }
-
-  /**
-   * Restores the full value of each truncated side. A side that history no longer has stays
-   * truncated.
-   */
-  private restoreSides(
-    { keyspace, key }: ConflictRecord,
-    sides: readonly (ConflictSide | undefined)[],
-    deadlineMs: number,
-    done: (sides: readonly (ConflictSide | undefined)[]) => void,
-  ): void {
-    const restored = [...sides]
-    let pending = 1
-    const finishOne = (): void => {
-      if (--pending === 0) done(restored)
-    }
-    sides.forEach((side, position) => {
-      if (side?.truncated !== true) return
-      pending++
-      const read = { kind: 'get', keyspace, keys: [key], at: side.timestamp } as const
-      readKeys(this.context, read, deadlineMs, (found) => {
-        const value = fullValue(found, side)
-        if (value !== undefined) restored[position] = { ...side, value, truncated: false }
-        finishOne()
-      })
-    })
-    finishOne()
-  }
+export async function readConflicts(
+  call: Call,
+  body: wire.ConflictsRequest.$Properties,
+): Promise<Response> {
+  const { context } = call
+  const read = decodeConflictsRead(context.cluster, body)
+  const { records, since } = await call.read(context.tokenOf(read.keyspace, read.key), read)
+  const shown = read.at === 0 || records.length === 0 ? records : [await inFull(call, records[0]!)]
+  const conflicts = shown.map((record) =>
+    encodeLoggedConflict(record, (keyspace) => context.cluster.keyspaceName(keyspace)),
+  )
+  return { conflicts: { conflicts, since } }
 }
 
-function fullValue(found: ReadKeysResult, side: ConflictSide): ConflictSide['value'] {
-  const row = 'rows' in found ? found.rows[0] : undefined
-  return row?.timestamp === side.timestamp ? row.value : undefined
+/** A side that history no longer has stays truncated. */
+async function inFull(call: Call, record: ConflictRecord): Promise<ConflictRecord> {
+  const { keyspace, key, explanation } = record
+  const restore = async (side: ConflictSide | undefined): Promise<ConflictSide | undefined> => {
+    if (side?.truncated !== true) return side
+    const read = { kind: 'get', keyspace, keys: [key], at: side.timestamp } as const
+    const found = await readKeys(call, read).catch(returnError)
+    const row = found instanceof RingKvError ? undefined : found.rows[0]
+    const value = row?.timestamp === side.timestamp ? row.value : undefined
+    return value === undefined ? side : { ...side, value, truncated: false }
+  }
+  const sides = [explanation.base, explanation.theirs, record.merged]
+  const [base, theirs, merged] = await Promise.all(sides.map(restore))
+  return { ...record, explanation: { ...explanation, base, theirs }, merged }
 }

@@ -12,7 +12,8 @@ import { countAdvice } from '../../../base/count-advice.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import type { Key } from '../../../base/ids.ts'
 import { encodeCountCursor, type Count } from '../codec/query-codec.ts'
-import type { PageReads } from './page-reads.ts'
+import type { Response } from '../shared/call.ts'
+import { Restart, type PageReads } from './page-reads.ts'
 
 export class CountProgress {
   /** Including earlier requests. */
@@ -25,7 +26,7 @@ export class CountProgress {
     this.reads = reads
     this.count = count
     this.counted = count.counted
-    this.roundStartMs = this.nowMs()
+    this.roundStartMs = reads.context.nowMs
   }
 
   /** The number of rows that are left to the limit. */
@@ -34,37 +35,36 @@ export class CountProgress {
   }
 
   /**
-   * Ends a round. Returns whether to read another; if not, the request has its response.
+   * Ends a round. Returns the response, or undefined to read another round.
    * @param completeTo undefined = there are no more rows
    */
-  add(rows: number, completeTo: Key | undefined): boolean {
+  add(rows: number, completeTo: Key | undefined): Response | undefined {
     const { reads } = this
     this.counted += Math.min(rows, this.left)
-    if (this.left === 0 || completeTo === undefined) this.respond(null)
+    if (this.left === 0 || completeTo === undefined) return this.response(null)
     // A write could otherwise make a long count start again when it is nearly done.
-    else if (reads.timestamp.currentAt) reads.abandonTimestamp()
-    else if (this.count.isPartial && reads.isLate)
-      this.respond(encodeCountCursor(reads.page, completeTo, this.counted))
-    else this.startRound()
-    return !reads.isFinished
+    if (reads.timestamp.currentAt) {
+      reads.timestamp.abandon(reads.isLate)
+      throw new Restart()
+    }
+    if (this.count.isPartial && reads.isLate)
+      return this.response(encodeCountCursor(reads.page, completeTo, this.counted))
+    this.startRound()
+    return undefined
   }
 
   private startRound(): void {
     const { reads } = this
-    const nowMs = this.nowMs()
+    const { nowMs } = reads.context
     const roundMs = nowMs - this.roundStartMs
     this.roundStartMs = nowMs
     reads.timeoutAdvice = countAdvice(this.counted)
     if (this.count.isPartial || reads.renewDeadline()) return
-    if (nowMs + 2 * roundMs > reads.deadlineMs) reads.fail(new RingKvError('DEADLINE', 'timed out'))
+    if (nowMs + 2 * roundMs > reads.deadlineMs) throw new RingKvError('DEADLINE', 'timed out')
   }
 
-  private respond(cursor: Uint8Array | null): void {
+  private response(cursor: Uint8Array | null): Response {
     const { at: readAt, keyspace: keyspaceId } = this.reads.page
-    this.reads.respond({ count: { count: this.counted, readAt, keyspaceId, cursor } })
-  }
-
-  private nowMs(): number {
-    return this.reads.context.options.monotonic.monotonicMs()
+    return { count: { count: this.counted, readAt, keyspaceId, cursor } }
   }
 }

@@ -13,7 +13,7 @@
  * A query has no such fallback: it waits briefly for a node that has not heard of its index, and
  * fails while a node is building it.
  */
-import { rejectionError, RingKvError } from '../../../base/errors.ts'
+import { rejectionError, type RingKvError } from '../../../base/errors.ts'
 import type { Key, NodeId, ShardId, Token } from '../../../base/ids.ts'
 import { tokenOf } from '../../../model/token.ts'
 import { SCAN_ROWS_MAX, type ScanPosition } from '../codec/read-codec.ts'
@@ -66,28 +66,38 @@ export class OrderedRound {
   private readonly context: GatewayContext
   private readonly reads: PageReads
   private readonly plan: RoundPlan
-  private readonly done: () => void
   /** Requests that are not sent yet. */
-  private readonly queue: (() => void)[] = []
+  private readonly queue: (() => Promise<void>)[] = []
   /** The tokens of nodes without a key index, until they are walked. */
   private readonly unindexed: TokenRange[] = []
-  private inFlight = 0
   private inFlightMax = REQUESTS_MAX
-  private isSending = false
   /** Whether nodes without a key index may pass all their keys. */
   private nodesMayWalk = false
 
-  /** @param done is not called if the page fails */
-  constructor(reads: PageReads, plan: RoundPlan, done: () => void) {
+  constructor(reads: PageReads, plan: RoundPlan) {
     this.reads = reads
     this.context = reads.context
     this.plan = plan
-    this.done = done
   }
 
-  start(): void {
+  async run(): Promise<void> {
     this.request(this.plan.tokens, 0)
-    this.send()
+    await this.sendAll()
+    while (this.unindexed.length > 0) await this.reads.inTurnToWalk(() => this.walkAll())
+  }
+
+  /** Sends the queued requests, and those that their replies add. */
+  private async sendAll(): Promise<void> {
+    const { queue, plan, reads } = this
+    const inFlight = new Set<Promise<unknown>>()
+    while (queue.length + inFlight.size > 0) {
+      while (queue.length > 0 && inFlight.size < this.inFlightMax) {
+        const sent: Promise<unknown> = queue.pop()!().then(() => inFlight.delete(sent))
+        inFlight.add(sent)
+      }
+      await Promise.race(inFlight)
+      reads.hold(plan.earlierRows.concat(plan.merge.rows))
+    }
   }
 
   private request(tokens: readonly TokenRange[], attempt: number): void {
@@ -125,7 +135,7 @@ export class OrderedRound {
     return isClosed ? self : router.leaderOf(shard)?.node
   }
 
-  private readIndex(group: Group, attempt: number): void {
+  private async readIndex(group: Group, attempt: number): Promise<void> {
     const { rest, tokens, growth, merge, isCount } = this.plan
     const { keyspace, at, keysOnly, reverse, anyReplica, mayWalk, isOfPartition } = this.reads.page
     const ranges = joinRanges(group.ranges)
@@ -144,35 +154,29 @@ export class OrderedRound {
       ranges,
       shards: group.shards,
     }
-    this.reads.read(ranges[0]!.start, read, (reply) => {
-      if (reply instanceof RingKvError) this.reads.fail(reply)
-      else if (!this.reads.adoptTimestamp(reply.readAt)) return
-      else if (reply.isIndexed) {
-        const rows = placedRows(reply).filter(({ key }) => isOfPartition(key))
-        merge.add(reply.covered, rows, reply.completeTo)
-        if (rows.length > 0) merge.omitted += reply.omitted ?? 0
-        this.request(subtractRanges(ranges, reply.covered), attempt + 1)
-      } else if (rest.query !== undefined) this.awaitIndex(ranges, reply, attempt)
-      else this.unindexed.push(...group.ranges)
-      this.replied()
-    })
+    const reply = await this.reads.read(ranges[0]!.start, read)
+    this.reads.adoptTimestamp(reply.readAt)
+    if (reply.isIndexed) {
+      const rows = placedRows(reply).filter(({ key }) => isOfPartition(key))
+      merge.add(reply.covered, rows, reply.completeTo)
+      if (rows.length > 0) merge.omitted += reply.omitted ?? 0
+      this.request(subtractRanges(ranges, reply.covered), attempt + 1)
+    } else if (rest.query === undefined) this.unindexed.push(...group.ranges)
+    else {
+      await this.awaitIndex(reply, attempt)
+      this.request(ranges, attempt + 1)
+    }
   }
 
   /** A reply without `progress` is from a node that does not know the index. */
-  private awaitIndex(ranges: TokenRange[], { progress }: OrderedReply, attempt: number): void {
+  private awaitIndex({ progress }: OrderedReply, attempt: number): Promise<void> {
     const hasWaited = attempt * UNKNOWN_INDEX_PAUSE_MS >= MAP_PROPAGATION_MS || this.reads.isLate
-    if (progress !== undefined || hasWaited) {
-      this.reads.fail(indexBuilding(this.reads.page.indexTitle!, progress))
-      return
-    }
-    this.inFlight++
-    this.context.router.options.scheduler.after(UNKNOWN_INDEX_PAUSE_MS, () => {
-      this.request(ranges, attempt + 1)
-      this.replied()
-    })
+    if (progress !== undefined || hasWaited)
+      throw indexBuilding(this.reads.page.indexTitle!, progress)
+    return this.reads.call.sleep(UNKNOWN_INDEX_PAUSE_MS)
   }
 
-  private startWalks(): void {
+  private walkAll(): Promise<void> {
     const ranges = this.unindexed.splice(0)
     this.nodesMayWalk = this.plan.growth === 1
     if (this.nodesMayWalk) this.request(joinRanges(ranges), 0)
@@ -181,56 +185,29 @@ export class OrderedRound {
       this.inFlightMax = 1
       for (const range of ranges) this.queueWalk(range, { token: range.start, key: NO_KEY })
     }
-    this.send()
+    return this.sendAll()
   }
 
   private queueWalk(range: TokenRange, after: ScanPosition): void {
     this.queue.push(() => this.walk(range, after))
   }
 
-  private walk(range: TokenRange, after: ScanPosition): void {
+  private async walk(range: TokenRange, after: ScanPosition): Promise<void> {
     const { rest, merge } = this.plan
     const { keyspace, at, rule, keysOnly, reverse, anyReplica } = this.reads.page
     const { completeTo } = merge
     const unmerged = completeTo === undefined ? rest : upTo(rest, completeTo, reverse)
     const scan = { keyspace, at, ...unmerged, keysOnly, anyReplica, token: undefined, after }
     const bounds = { until: range.end, limit: SCAN_ROWS_MAX, maxBytes: WALK_BYTES }
-    this.reads.read(after.token, { kind: 'scan', ...scan, ...bounds }, (reply) => {
-      if (reply instanceof RingKvError) this.reads.fail(reply)
-      else {
-        // As in a ring-order scan, the reply covers at least the shard's range in the current map.
-        const shardEnd = this.context.shards.byToken(after.token as Token)?.range.end
-        const end = Math.min(shardEnd ?? range.end, range.end)
-        const rows = reply.rows.filter(({ key }) => tokenOf(keyspace, key, rule) < end)
-        merge.add([range], rows, completeTo)
-        this.inFlightMax = Math.min(this.inFlightMax + 1, WALKS_MAX)
-        if (reply.next !== undefined && reply.next.token < end) this.queueWalk(range, reply.next)
-        else if (end < range.end) this.queueWalk(range, { token: end, key: NO_KEY })
-      }
-      this.replied()
-    })
-  }
-
-  private replied(): void {
-    this.inFlight--
-    this.reads.hold(this.plan.earlierRows.concat(this.plan.merge.rows))
-    this.send()
-  }
-
-  /** A local replica may respond synchronously, so this must not recurse. */
-  private send(): void {
-    if (this.isSending) return
-    this.isSending = true
-    while (this.queue.length > 0 && !this.reads.isFinished) {
-      if (this.inFlight >= this.inFlightMax) break
-      this.inFlight++
-      this.queue.pop()!()
-    }
-    this.isSending = false
-    if (this.inFlight > 0 || this.reads.isFinished) return
-    this.reads.endWalk()
-    if (this.unindexed.length === 0) this.done()
-    else this.reads.whenTurnToWalk(() => this.startWalks())
+    const reply = await this.reads.read(after.token, { kind: 'scan', ...scan, ...bounds })
+    // As in a ring-order scan, the reply covers at least the shard's range in the current map.
+    const shardEnd = this.context.shards.byToken(after.token as Token)?.range.end
+    const end = Math.min(shardEnd ?? range.end, range.end)
+    const rows = reply.rows.filter(({ key }) => tokenOf(keyspace, key, rule) < end)
+    merge.add([range], rows, completeTo)
+    this.inFlightMax = Math.min(this.inFlightMax + 1, WALKS_MAX)
+    if (reply.next !== undefined && reply.next.token < end) this.queueWalk(range, reply.next)
+    else if (end < range.end) this.queueWalk(range, { token: end, key: NO_KEY })
   }
 }
 

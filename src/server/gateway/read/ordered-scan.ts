@@ -6,73 +6,52 @@
  * rounds ask the nodes that have more rows for twice as many. After a few rounds, or half of the
  * request's time, a page is returned as it is. A count drops the rows of each round, and goes on.
  */
-import { RingKvError } from '../../../base/errors.ts'
 import { keyBytes, TOKEN_END, type Key, type Position } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { encodeKeyCursor, isLong, shortened } from '../../../net/wire/key-cursor.ts'
 import { encodeRow, type ScanPage } from '../codec/read-codec.ts'
 import { rangeAfterKey } from '../access/scan-bounds.ts'
-import type { TokenRange } from '../../../shard/descriptor.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { Count } from '../codec/query-codec.ts'
 import { CountProgress } from './count-progress.ts'
 import { OrderedMerge } from './ordered-merge.ts'
-import { OrderedRound, type Remainder } from './ordered-round.ts'
+import { OrderedRound, type Remainder, type RoundPlan } from './ordered-round.ts'
 import type { PageReads } from './page-reads.ts'
 import { PAGE_BYTES } from './scan-cursors.ts'
+import type { Response } from '../shared/call.ts'
 
 /** Bounds the work of a page: in each round, a node passes up to 10,000 deleted keys. */
 const ROUNDS_MAX = 4
 
-interface Consumer {
-  /** The rows of earlier rounds that are still in memory. */
-  readonly held: readonly ReadRow[]
-  /** See `OrderedRead`. */
-  readonly isCount?: boolean
-  /** Sets the limits of the next round. */
-  newMerge(): OrderedMerge
-  /** Takes the rows of a round. Returns whether it wants more, if there are any. */
-  take(merge: OrderedMerge): boolean
-  /** @param completeTo undefined = there are no more rows */
-  end?(completeTo: Key | undefined): void
-}
+/** The replies of all nodes add up to about one page, and their merge is another. */
+const REPLIES = 2
 
 /** The page must have a timestamp and `cursorScope`. */
-export function readOrderedPage(reads: PageReads): void {
+export function readOrderedPage(reads: PageReads): Promise<Response> {
   const { reverse, keyspace, limit, query, cursorScope } = reads.page
   const index = queriedIndex(reads.page)
-  const held: ReadRow[] = []
-  let bytes = 0
-  let rounds = 0
-  // A position has whole values. If the page ends at a long one, the next row is read too, so that
-  // the cursor needs only the bytes that tell the two apart.
-  let longEnd: Key | undefined
-  let next: Key | undefined
-  readRounds(reads, {
-    held,
-    newMerge: () =>
-      longEnd === undefined
-        ? new OrderedMerge(reverse, limit - held.length, PAGE_BYTES - bytes)
-        : new OrderedMerge(reverse, 1, PAGE_BYTES),
-    take: (merge) => {
-      if (longEnd !== undefined) {
-        next = merge.rows[0]?.position ?? merge.completeTo
-        return false
-      }
+  return reads.withRoomFor(REPLIES, async () => {
+    const held: ReadRow[] = []
+    const rounds = new Rounds(reads, held)
+    let key: Key | undefined
+    for (let round = 0, bytes = 0; round < ROUNDS_MAX; round++) {
+      const merge = await rounds.next(limit - held.length, PAGE_BYTES - bytes)
       for (const row of merge.rows) held.push(row)
       bytes += merge.bytes
-      if (!merge.isFull && ++rounds < ROUNDS_MAX && !reads.isLate) return true
-      if (query && !reads.isLate && isLong(query, merge.completeTo)) longEnd = merge.completeTo
-      return longEnd !== undefined
-    },
-    end: (completeTo) => {
-      const key = longEnd === undefined ? completeTo : next && shortened(longEnd, next)
-      const { at } = reads.page
-      const cursor = key === undefined ? null : encodeKeyCursor(cursorScope!, { key, at })
-      const page = { rows: held.map(encodeRow), cursor, readAt: at, keyspaceId: keyspace }
-      if (query !== undefined) reads.respond({ query: { ...page, index } })
-      else reads.respond({ scan: { ...page, reverse } })
-    },
+      key = merge.completeTo
+      if (key === undefined || merge.isFull || reads.isLate) break
+    }
+    // A position has whole values. If the page ends at a long one, the next row is read too, so
+    // that the cursor needs only the bytes that tell the two apart.
+    if (key !== undefined && query && !reads.isLate && isLong(query, key)) {
+      const { rows, completeTo } = await rounds.next(1, PAGE_BYTES)
+      const next = rows[0]?.position ?? completeTo
+      key = next && shortened(key, next)
+    }
+    const { at } = reads.page
+    const cursor = key === undefined ? null : encodeKeyCursor(cursorScope!, { key, at })
+    const page = { rows: held.map(encodeRow), cursor, readAt: at, keyspaceId: keyspace }
+    return query === undefined ? { scan: { ...page, reverse } } : { query: { ...page, index } }
   })
 }
 
@@ -84,58 +63,65 @@ function queriedIndex({ query, token, at }: ScanPage): wire.CollectionIndex.$Pro
 }
 
 /** Counts the rows of the page and of all that follow it, up to the limit. */
-export function countOrdered(reads: PageReads, count: Count): void {
-  const { page } = reads
+export function countOrdered(reads: PageReads, count: Count): Promise<Response> {
+  const { query, mayWalk, token, limit } = reads.page
   const progress = new CountProgress(reads, count)
-  readRounds(reads, {
-    held: [],
-    // A count up to one page gains nothing from a complete walk.
-    isCount:
-      page.query === undefined ||
-      (page.mayWalk === true && page.token !== undefined && count.limit > page.limit),
-    newMerge: () => new OrderedMerge(false, Math.min(page.limit, progress.left), PAGE_BYTES),
-    take: (merge) => progress.add(merge.rows.length + merge.omitted, merge.completeTo),
+  // A count up to one page gains nothing from a complete walk.
+  const isCount =
+    query === undefined || (mayWalk === true && token !== undefined && count.limit > limit)
+  return reads.withRoomFor(REPLIES, async () => {
+    for (const rounds = new Rounds(reads, [], isCount); ;) {
+      const merge = await rounds.next(Math.min(limit, progress.left), PAGE_BYTES)
+      const response = progress.add(merge.rows.length + merge.omitted, merge.completeTo)
+      if (response !== undefined) return response
+    }
   })
 }
 
 /** Counts keys by scanning their partition, since the key index mixes it with all others. */
-export function countPartition(reads: PageReads, count: Count): void {
-  const { keyspace, token, start, end, isOfPartition } = reads.page
+export function countPartition(reads: PageReads, count: Count): Promise<Response> {
+  const { keyspace, token, start, end, limit, isOfPartition } = reads.page
   const scan = { kind: 'scan', keyspace, token, start, end, keysOnly: true } as const
   const progress = new CountProgress(reads, count)
-  const readAfter = (after: Position | undefined): void => {
-    const rows = { limit: Math.min(reads.page.limit, progress.left), maxBytes: PAGE_BYTES }
-    reads.read(token!, { ...scan, ...rows, after, at: reads.page.at }, (reply) => {
-      if (reply instanceof RingKvError) reads.fail(reply)
-      else if (reads.adoptTimestamp(reply.readAt)) {
-        const found = reply.rows.filter(({ key }) => isOfPartition(key))
-        if (progress.add(found.length, reply.next?.key)) readAfter(reply.next)
-      }
-    })
-  }
-  reads.whenRoomFor(1, () => readAfter(undefined))
+  return reads.withRoomFor(1, async () => {
+    for (let after: Position | undefined; ;) {
+      const size = { limit: Math.min(limit, progress.left), maxBytes: PAGE_BYTES }
+      const reply = await reads.read(token!, { ...scan, ...size, after, at: reads.page.at })
+      reads.adoptTimestamp(reply.readAt)
+      after = reply.next
+      const found = reply.rows.filter(({ key }) => isOfPartition(key))
+      const response = progress.add(found.length, after?.key)
+      if (response !== undefined) return response
+    }
+  })
 }
 
-function readRounds(reads: PageReads, consumer: Consumer): void {
-  const { start, end, query, reverse, token } = reads.page
+/** The rounds of one page or count. Each continues where the previous one was complete. */
+class Rounds {
+  private readonly reads: PageReads
+  private plan: Omit<RoundPlan, 'merge'>
 
-  const readRound = (rest: Remainder, tokens: readonly TokenRange[], growth: number): void => {
-    const merge = consumer.newMerge()
-    const { held: earlierRows, isCount } = consumer
-    new OrderedRound(reads, { rest, tokens, growth, merge, earlierRows, isCount }, () => {
-      const { completeTo } = merge
-      if (!consumer.take(merge) || completeTo === undefined) consumer.end?.(completeTo)
-      else {
-        const next = remainderAfter(rest, completeTo, reverse)
-        readRound(next, merge.unfinished(), merge.isFull ? 1 : growth * 2)
-      }
-    }).start()
+  /** @param earlierRows those that the caller keeps in memory from round to round */
+  constructor(reads: PageReads, earlierRows: readonly ReadRow[], isCount?: boolean) {
+    const { start, end, query, token } = reads.page
+    const range =
+      token === undefined ? { start: 0, end: TOKEN_END } : { start: token, end: token + 1 }
+    this.reads = reads
+    this.plan = { rest: { start, end, query }, tokens: [range], growth: 1, earlierRows, isCount }
   }
 
-  const tokens =
-    token === undefined ? { start: 0, end: TOKEN_END } : { start: token, end: token + 1 }
-  // The replies of all nodes add up to about one page, and their merge is another.
-  reads.whenRoomFor(2, () => readRound({ start, end, query }, [tokens], 1))
+  async next(limit: number, maxBytes: number): Promise<OrderedMerge> {
+    const { reads, plan } = this
+    const { reverse } = reads.page
+    const merge = new OrderedMerge(reverse, limit, maxBytes)
+    await new OrderedRound(reads, { ...plan, merge }).run()
+    if (merge.completeTo !== undefined) {
+      const rest = remainderAfter(plan.rest, merge.completeTo, reverse)
+      const growth = merge.isFull ? 1 : plan.growth * 2
+      this.plan = { ...plan, rest, tokens: merge.unfinished(), growth }
+    }
+    return merge
+  }
 }
 
 /** A query keeps its key range, in which any key may have the next position. */

@@ -5,7 +5,7 @@
  */
 import type { Timer } from '../../../base/clock.ts'
 import type { Refusal } from '../../../flow/limits.ts'
-import { currentScope } from '../../../flow/request-scope.ts'
+import type { ReadAccount } from '../../../flow/request-scope.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { rowsMemory } from '../../common/calls/read-replies.ts'
 import { ROW_OBJECT_BYTES } from '../../common/calls/row-bytes.ts'
@@ -30,12 +30,13 @@ interface Call {
 
 export class PageMemory {
   private readonly call: Call
-  private readonly account = currentScope()?.account
+  private readonly account: ReadAccount | undefined
   private timer: Timer | undefined
   private estimate = 0
   private bytes = 0
 
-  constructor(call: Call) {
+  constructor(call: Call, account: ReadAccount | undefined) {
+    this.account = account
     this.call = call
   }
 

@@ -8,9 +8,9 @@
  */
 import type { ScanPage } from '../codec/read-codec.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import { Turns, type Turn } from '../../flow/scheduling/turns.ts'
-import type { PageReads } from './page-reads.ts'
+import { Turns } from '../../flow/scheduling/turns.ts'
 import { QueryTimestamps } from './query-timestamps.ts'
+import type { Call, Response } from '../shared/call.ts'
 
 /** This many pages of a collection may always run at once. */
 const RUNNING_MIN = 16
@@ -36,9 +36,16 @@ export class QueryRuns {
     })
   }
 
-  /** A count without an index needs none. A partition must not wait for shards that are down. */
-  turnOf({ keyspace, token, query }: ScanPage): Turn | undefined {
-    return query && this.turns.turnOf(`${keyspace}/${token}/${query.prefix}`)
+  /** A count without an index needs no turn. A partition must not wait for shards that are down. */
+  inTurn(
+    call: Call,
+    { keyspace, token, query }: ScanPage,
+    run: () => Promise<Response>,
+  ): Promise<Response> {
+    if (query === undefined) return run()
+    const turn = this.turns.turnOf(`${keyspace}/${token}/${query.prefix}`)
+    const running = call.whenAdmitted((done) => turn.wait(call.peer, call, done), run)
+    return running.finally(() => turn.end())
   }
 
   /** A prompt page lets one more run at once, as far as there is demand, and a slow one fewer. */
@@ -46,13 +53,4 @@ export class QueryRuns {
     const isPrompt = tookMs <= PROMPT_MS + (2 * this.context.options.farthestLinkMicros()) / 1000
     return Math.max(RUNNING_MIN, Math.min(limit + (isPrompt ? 1 : -1), 2 * demand))
   }
-}
-
-/** Calls `start` in the page's turn, or fails it. */
-export function whenDue(reads: PageReads, start: () => void): void {
-  if (reads.turn === undefined) start()
-  reads.turn?.wait(reads.peer, reads, (refusal) => {
-    if (refusal) reads.fail(refusal)
-    else start()
-  })
 }

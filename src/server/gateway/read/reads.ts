@@ -2,9 +2,9 @@
  * The gateway's handlers for point reads, batch reads, scans, queries and counts. They decode the
  * request and choose its read timestamp.
  */
-import { invalid, RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
-import { wire } from '../../../net/wire/protobuf.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
 import {
   decodeBatchGet,
   decodeGet,
@@ -15,170 +15,144 @@ import {
   type ScanPage,
 } from '../codec/read-codec.ts'
 import { decodeCount, decodeQuery, type QueryPage } from '../codec/query-codec.ts'
-import type { Requester } from '../../../net/session/request-handler.ts'
 import type { Authorizer } from '../access/authorizer.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { chooseReadTimestamp, currentTimestamp, isStrict } from './read-timestamp.ts'
 import { countOrdered, countPartition, readOrderedPage } from './ordered-scan.ts'
-import { PageReads } from './page-reads.ts'
-import { GIVEN_TIMESTAMP, OwnTimestamp } from './page-timestamp.ts'
-import { QueryRuns, whenDue } from './query-run.ts'
-import { readSnapshot, type Snapshot } from './read-snapshot.ts'
+import { readSnapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
 import { asNewest, withContext } from '../shared/row-contexts.ts'
 import { readForTransaction } from './transaction-read.ts'
+import { readPage, type PageReader } from './page-reads.ts'
+import { GIVEN_TIMESTAMP, OwnTimestamp } from './page-timestamp.ts'
+import type { QueryRuns } from './query-run.ts'
+import type { Call, Response } from '../shared/call.ts'
 
-export class GatewayReads {
-  private readonly context: GatewayContext
-  /** Separate, because a large count takes long, and the predictions for it always fail. */
-  private readonly runs: Record<'query' | 'count', QueryRuns>
+export function get(call: Call, body: wire.GetRequest.$Properties): Response | Promise<Response> {
+  const { context } = call
+  const read = decodeGet(context.cluster, body)
+  context.checkReadTime(read.at)
+  const token = context.tokenOf(read.keyspace, read.keys[0]!)
+  const routed = isStrict(body)
+    ? read
+    : anyReplicaAt(read, chooseReadTimestamp(context, body, [token]))
+  return call.readAndThen(token, routed, ({ rows, readAt }) => {
+    const present = read.at === 0 ? asNewest : withContext
+    const row = encodeRow(present(read.keyspace, rows[0]!, body.contextIfMissing === true))
+    return { get: routed.at === 0 ? { row, readAt } : { row, readAt, keyspaceId: read.keyspace } }
+  })
+}
 
-  constructor(context: GatewayContext) {
-    this.context = context
-    this.runs = { query: new QueryRuns(context), count: new QueryRuns(context) }
+export async function batchGet(
+  call: Call,
+  body: wire.BatchGetRequest.$Properties,
+): Promise<Response> {
+  const { context } = call
+  const requested = decodeBatchGet(context.cluster, body)
+  context.checkReadTime(requested.at)
+  let read = requested
+  if (!isStrict(body)) {
+    const tokens = requested.keys.map((key) => context.tokenOf(requested.keyspace, key))
+    read = anyReplicaAt(requested, chooseReadTimestamp(context, body, tokens))
   }
-
-  get(from: Requester, request: wire.Request, body: wire.GetRequest.$Properties): void {
-    const { context } = this
-    const read = decodeGet(context.cluster, body)
-    const contextIfMissing = body.contextIfMissing === true
-    context.checkReadTime(read.at)
-    const token = context.tokenOf(read.keyspace, read.keys[0]!)
-    const routed = isStrict(body)
-      ? read
-      : anyReplicaAt(read, chooseReadTimestamp(context, body, [token]))
-    const { id } = request
-    context.router.read(token, routed, context.deadlineOf(request), (reply) => {
-      if (reply instanceof RingKvError) {
-        context.respondError(from, id, reply)
-        return
-      }
-      const found = reply.rows[0]!
-      const present = read.at === 0 ? asNewest : withContext
-      const row = encodeRow(present(read.keyspace, found, contextIfMissing))
-      const { readAt } = reply
-      const get = routed.at === 0 ? { row, readAt } : { row, readAt, keyspaceId: routed.keyspace }
-      from.respond(id, { get })
-    })
+  const inTransaction = body.inTransaction === true
+  const found = await (inTransaction
+    ? readForTransaction(call, read, body)
+    : readSnapshot(call, read))
+  const { readAt } = found
+  const present = requested.at === 0 && !inTransaction ? asNewest : withContext
+  const rows = found.rows.map((row) => present(read.keyspace, row, body.contextIfMissing === true))
+  const response: wire.BatchGetResponse.$Properties = { rows: rows.map(encodeRow), readAt }
+  if (inTransaction) {
+    response.keyspaceId = read.keyspace
+    response.valid = found.valid ?? { from: readAt, until: readAt }
+    if (rows.some(({ isContended }) => isContended)) response.contended = true
   }
+  return { batchGet: response }
+}
 
-  batchGet(from: Requester, request: wire.Request, body: wire.BatchGetRequest.$Properties): void {
-    const { context } = this
-    const requested = decodeBatchGet(context.cluster, body)
-    context.checkReadTime(requested.at)
-    let read = requested
-    if (!isStrict(body)) {
-      const tokens = requested.keys.map((key) => context.tokenOf(requested.keyspace, key))
-      read = anyReplicaAt(requested, chooseReadTimestamp(context, body, tokens))
-    }
-    const respond = (result: Snapshot): void => {
-      if ('error' in result) context.respondError(from, request.id, result.error)
-      else {
-        const { readAt } = result
-        const present = requested.at === 0 && body.inTransaction !== true ? asNewest : withContext
-        const rows = result.rows.map((row) =>
-          present(read.keyspace, row, body.contextIfMissing === true),
-        )
-        const batchGet: wire.BatchGetResponse.$Properties = { rows: rows.map(encodeRow), readAt }
-        if (body.inTransaction === true) {
-          batchGet.keyspaceId = read.keyspace
-          batchGet.valid = result.valid ?? { from: readAt, until: readAt }
-          if (rows.some(({ isContended }) => isContended)) batchGet.contended = true
-        }
-        from.respond(request.id, { batchGet })
-      }
-    }
-    const deadlineMs = context.deadlineOf(request)
-    if (body.inTransaction === true) readForTransaction(context, read, body, deadlineMs, respond)
-    else readSnapshot(context, read, deadlineMs, respond)
-  }
+/** Reads one page from as many shards as needed, all at the same timestamp. */
+export function scan(call: Call, body: wire.ScanRequest.$Properties): Promise<Response> {
+  const { context } = call
+  // The SDK chooses the order itself, and its limit is only the size of a page.
+  const ordered = call.from.client === '' ? withDefaultOrder(body) : body
+  const page = decodeScan(context.cluster, ordered, context.options.clusterId)
+  context.checkReadTime(page.at)
+  const isMerged = page.cursorScope !== undefined && page.token === undefined
+  const reader: PageReader = isMerged
+    ? readOrderedPage
+    : (reads) => new ScanCoordinator(reads).read()
+  return readPage(call, withReadTimestamp(context, page, body), reader)
+}
 
-  /** Reads one page from as many shards as needed, all at the same timestamp. */
-  scan(from: Requester, request: wire.Request, body: wire.ScanRequest.$Properties): void {
-    const { context } = this
-    // The SDK chooses the order itself, and its limit is only the size of a page.
-    const ordered = from.client === '' ? withDefaultOrder(body) : body
-    const page = decodeScan(context.cluster, ordered, context.options.clusterId)
-    const isKeyOrder = page.cursorScope !== undefined
-    context.checkReadTime(page.at)
-    const run =
-      isKeyOrder && page.token === undefined
-        ? readOrderedPage
-        : (reads: PageReads) => new ScanCoordinator(reads).start()
-    run(new PageReads(context, from, request, this.withReadTimestamp(page, body), run))
-  }
+export function query(
+  call: Call,
+  body: wire.QueryRequest.$Properties,
+  runs: QueryRuns,
+): Promise<Response> {
+  const { cluster, clusterId } = call.context.options
+  checkPartition(call.request, body)
+  const decoded = decodeQuery(cluster, body, clusterId, authorizerOf(call))
+  return readNow(call, decoded, runs, readOrderedPage)
+}
 
-  query(from: Requester, request: wire.Request, body: wire.QueryRequest.$Properties): void {
-    const { cluster, options } = this.context
-    checkPartition(request, body)
-    const page = decodeQuery(cluster, body, options.clusterId, this.authorizerOf(from))
-    this.readNow(from, request, page, readOrderedPage)
-  }
+export function count(
+  call: Call,
+  body: wire.CountRequest.$Properties,
+  runs: QueryRuns,
+): Promise<Response> {
+  const { cluster, clusterId } = call.context.options
+  checkPartition(call.request, body)
+  const decoded = decodeCount(cluster, body, clusterId, authorizerOf(call))
+  const run = call.request.countPartition && !decoded.page.query ? countPartition : countOrdered
+  return readNow(call, decoded, runs, (reads) => run(reads, decoded))
+}
 
-  count(from: Requester, request: wire.Request, body: wire.CountRequest.$Properties): void {
-    const { cluster } = this.context
-    checkPartition(request, body)
-    const count = decodeCount(
-      cluster,
-      body,
-      this.context.options.clusterId,
-      this.authorizerOf(from),
-    )
-    const run = request.countPartition && !count.page.query ? countPartition : countOrdered
-    this.readNow(from, request, count, (reads) => run(reads, count))
-  }
+function authorizerOf({ context, from }: Call): Authorizer | undefined {
+  const { access } = context.options
+  return access.isSecure ? access.authorizerFor(from.identity) : undefined
+}
 
-  private authorizerOf({ identity }: Requester): Authorizer | undefined {
-    const { access } = this.context.options
-    return access.isSecure ? access.authorizerFor(identity) : undefined
-  }
+function readNow(
+  call: Call,
+  { page, floor }: QueryPage,
+  runs: QueryRuns,
+  reader: PageReader,
+): Promise<Response> {
+  const { context, request } = call
+  const mayWalk = page.at !== 0 || isOfPartition(request)
+  if (mayWalk) context.checkReadTime(page.at || floor)
+  const at = mayWalk ? page.at : currentTimestamp(context, floor)
+  const current = { ...page, at, mayWalk, floor }
+  const asQuery = request.query ?? request.queryPartition
+  if (asQuery?.sameSnapshot === true && page.isResumed && page.at === 0)
+    return readPage(call, { ...current, at: floor }, reader)
+  const chooser = mayWalk ? GIVEN_TIMESTAMP : new OwnTimestamp(runs.timestamps, at, floor)
+  const startMs = context.nowMs
+  return runs.inTurn(call, page, () => readPage(call, current, reader, chooser, startMs))
+}
 
-  private readNow(
-    from: Requester,
-    request: wire.Request,
-    { page, floor }: QueryPage,
-    run: (reads: PageReads) => void,
-  ): void {
-    const { context } = this
-    const mayWalk = page.at !== 0 || isOfPartition(request)
-    if (mayWalk) context.checkReadTime(page.at || floor)
-    const at = mayWalk ? page.at : currentTimestamp(context, floor)
-    const current = { ...page, at, mayWalk, floor }
-    const asQuery = request.query ?? request.queryPartition
-    if (asQuery?.sameSnapshot === true && page.isResumed && page.at === 0) {
-      run(new PageReads(context, from, request, { ...current, at: floor }, run))
-      return
-    }
-    const runs = this.runs[asQuery ? 'query' : 'count']
-    const shared = {
-      timestamp: mayWalk ? GIVEN_TIMESTAMP : new OwnTimestamp(runs.timestamps, at, floor),
-      turn: runs.turnOf(page),
-    }
-    const reads = new PageReads(context, from, request, current, run, shared)
-    whenDue(reads, () => run(reads))
+/** Chooses the read timestamp of a scan. Later pages reuse the timestamp of the first. */
+function withReadTimestamp(
+  context: GatewayContext,
+  page: ScanPage,
+  body: wire.ScanRequest.$Properties,
+): ScanPage {
+  if (isStrict(body)) {
+    // A partition belongs to one shard, whose leader can choose the timestamp.
+    if (page.at !== 0 || page.token !== undefined) return page
+    const floor = timestamp(page.cursorScope === undefined ? 0 : (body.floor ?? 0))
+    return { ...page, at: currentTimestamp(context, floor) }
   }
-
-  /**
-   * Chooses the read timestamp of a scan. Later pages reuse the timestamp of the first.
-   */
-  private withReadTimestamp(page: ScanPage, body: wire.ScanRequest.$Properties): ScanPage {
-    const { context } = this
-    if (isStrict(body)) {
-      // A partition belongs to one shard, whose leader can choose the timestamp.
-      if (page.at !== 0 || page.token !== undefined) return page
-      const floor = timestamp(page.cursorScope === undefined ? 0 : (body.floor ?? 0))
-      return { ...page, at: currentTimestamp(context, floor) }
-    }
-    if (page.isResumed) return { ...page, anyReplica: true }
-    const { shards } = context.cluster.view
-    const tokens =
-      page.token === undefined
-        ? shards
-            .overlapping({ start: 0, end: 2 ** 32 })
-            .map((slot) => shards.descriptorAt(slot).range.start)
-        : [page.token]
-    return { ...page, at: chooseReadTimestamp(context, body, tokens), anyReplica: true }
-  }
+  if (page.isResumed) return { ...page, anyReplica: true }
+  const { shards } = context.cluster.view
+  const tokens =
+    page.token === undefined
+      ? shards
+          .overlapping({ start: 0, end: 2 ** 32 })
+          .map((slot) => shards.descriptorAt(slot).range.start)
+      : [page.token]
+  return { ...page, at: chooseReadTimestamp(context, body, tokens), anyReplica: true }
 }
 
 function checkPartition(

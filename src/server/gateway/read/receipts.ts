@@ -2,7 +2,6 @@
 import { invalid } from '../../../base/errors.ts'
 import { timestamp } from '../../../base/ids.ts'
 import { companionOf, receiptKey } from '../../../model/receipts.ts'
-import type { Requester } from '../../../net/session/request-handler.ts'
 import { encodeOutcome } from '../../../net/wire/conflict-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { BATCH_MAX } from '../../../net/wire/request-bounds.ts'
@@ -10,15 +9,14 @@ import { keyOf, keyspaceOf } from '../../../net/wire/request-context.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { readReceipt } from '../../../versions/receipt.ts'
 import { decodeWriter } from '../codec/offline-codec.ts'
-import type { GatewayContext } from '../shared/context.ts'
 import { readSnapshot } from './read-snapshot.ts'
+import type { Call, Response } from '../shared/call.ts'
 
-export function readReceipts(
-  context: GatewayContext,
-  from: Requester,
-  request: wire.Request,
+export async function readReceipts(
+  call: Call,
   body: wire.ReceiptsRequest.$Properties,
-): void {
+): Promise<Response> {
+  const { context } = call
   const { cluster } = context
   const { id: owner } = keyspaceOf(cluster, body.keyspace)
   const keyspace = companionOf(owner)
@@ -31,14 +29,8 @@ export function readReceipts(
   const at = timestamp(body.at ?? 0)
   context.checkReadTime(at)
   const read = { kind: 'get', keyspace, keys, at, anyReplica: false } as const
-  readSnapshot(context, read, context.deadlineOf(request), (snapshot) => {
-    if ('error' in snapshot) context.respondError(from, request.id, snapshot.error)
-    else {
-      const { rows, readAt } = snapshot
-      const receipts = { receipts: rows.map(encodeReceipt), readAt, ...origin }
-      from.respond(request.id, { receipts })
-    }
-  })
+  const { rows, readAt } = await readSnapshot(call, read)
+  return { receipts: { receipts: rows.map(encodeReceipt), readAt, ...origin } }
 }
 
 function encodeReceipt({ value, timestamp: at }: ReadRow): wire.Receipt.$Properties {

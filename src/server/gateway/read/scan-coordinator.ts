@@ -17,8 +17,8 @@
  * range that the _current_ map assigns to the shard at the sub-scan's first token. Rows beyond that
  * range are discarded, and a new sub-scan reads the remainder.
  *
- * References to rows are dropped as soon as possible. A request that has queued is in V8's old
- * generation, and would keep its rows alive until a full collection, long after its response.
+ * References to rows are dropped as soon as possible, and no promise holds a reply. A request that
+ * has queued is in V8's old generation, and would keep its rows alive until a full collection.
  */
 import { partitionPoint } from '../../../base/binary-search.ts'
 import { RingKvError } from '../../../base/errors.ts'
@@ -34,7 +34,8 @@ import {
   type ScanPage,
   type ScanPosition,
 } from '../codec/read-codec.ts'
-import type { ReadReply, ReadRow } from '../../../shard/messages/request.ts'
+import type { ReadRow } from '../../../shard/messages/request.ts'
+import type { Response } from '../shared/call.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'
 import { rowBytes } from '../../common/calls/row-bytes.ts'
@@ -59,16 +60,15 @@ const SEGMENTS_MAX = 16
  */
 const SEGMENT_SHARE = 0.9
 
-type Page = Extract<ReadReply, { kind: 'page' }>
-
 /** The read of one shard for a page. */
 interface SubScan {
   /** The first token; the sub-scan extends to the end of the shard that owns it. */
   readonly token: number
-  readonly after: ScanPosition | undefined
   /** The first token of the next sub-scan. */
   readonly end: number
   result: ResultOf<'scan'> | undefined
+  /** Resolves once there is a result. */
+  readonly arrival: Promise<void>
 }
 
 export class ScanCoordinator {
@@ -80,13 +80,12 @@ export class ScanCoordinator {
   private bytes = 0
   private at: Timestamp
   /** Sub-scans that are in flight or not yet merged, in ring order. */
-  private subScans: SubScan[] = []
+  private readonly subScans: SubScan[] = []
   private window: number
   /** The first token that no sub-scan covers. */
   private nextToken: number
   /** Another partition has the same token, and its rows use up a shard's row limit. */
   private sharesToken = false
-  private isMerging = false
 
   constructor(reads: PageReads) {
     const { context, page } = reads
@@ -105,41 +104,45 @@ export class ScanCoordinator {
     this.at = page.at
   }
 
-  start(): void {
+  read(): Promise<Response> {
     const { after, token } = this.page
-    if (token === undefined) this.reads.whenRoomFor(this.window, () => this.readAhead(after))
-    else this.readPartition(token, after)
-  }
-
-  private readPartition(token: number, after: ScanPosition | undefined): void {
+    if (token === undefined) return this.reads.withRoomFor(this.window, () => this.merge(after))
     this.nextToken = RING_END
-    const subScan: SubScan = { token, after, end: RING_END, result: undefined }
-    this.subScans.push(subScan)
-    this.send(subScan)
+    this.subScans.push(this.send(token, RING_END, after))
+    return this.merge()
   }
 
-  /**
-   * Starts sub-scans until the window is full.
-   * @param after the start position within the first of them
-   */
-  private readAhead(after?: ScanPosition): void {
-    let position = after
-    while (
-      this.subScans.length < this.window &&
-      this.nextToken < this.until &&
-      !this.reads.isFinished
-    ) {
-      const token = this.nextToken
-      this.nextToken = this.endOfShard(token)
-      const subScan: SubScan = { token, after: position, end: this.nextToken, result: undefined }
-      position = undefined
-      // Enqueue before sending: a local leader may respond synchronously.
-      this.subScans.push(subScan)
-      this.send(subScan)
+  /** Merges the sub-scans in ring order, until the page ends. */
+  private async merge(after?: ScanPosition): Promise<Response> {
+    for (let position = after; ; position = undefined) {
+      this.readAhead(position)
+      const [first] = this.subScans
+      // A cursor that no gateway has issued may end before it begins.
+      if (first === undefined) return this.response(undefined)
+      if (first.result === undefined) {
+        this.holdRows()
+        await first.arrival
+      }
+      const response = this.mergeFirst()
+      if (response !== undefined) return response
+      if (this.window < WINDOW_MAX) this.window++
     }
   }
 
-  private send(subScan: SubScan): void {
+  /**
+   * Starts sub-scans until the window is full, or the first has a result that may fill the page.
+   * @param after the start position within the first of them
+   */
+  private readAhead(after?: ScanPosition): void {
+    const { subScans } = this
+    while (subScans.length < this.window && this.nextToken < this.until && !subScans[0]?.result) {
+      const token = this.nextToken
+      this.nextToken = this.endOfShard(token)
+      subScans.push(this.send(token, this.nextToken, subScans.length === 0 ? after : undefined))
+    }
+  }
+
+  private send(first: number, nextToken: number, after?: ScanPosition): SubScan {
     const { keyspace, token, start, end, keysOnly, reverse, limit, anyReplica } = this.page
     const read = {
       kind: 'scan' as const,
@@ -147,7 +150,7 @@ export class ScanCoordinator {
       token,
       start,
       end,
-      after: subScan.after,
+      after,
       until: this.until,
       at: this.at,
       limit: this.sharesToken ? SCAN_ROWS_DEFAULT : limit - this.rows.length,
@@ -156,68 +159,50 @@ export class ScanCoordinator {
       reverse,
       anyReplica,
     }
-    this.reads.read(subScan.token, read, (result) => {
+    const { promise: arrival, resolve } = Promise.withResolvers<undefined>()
+    const subScan: SubScan = { token: first, end: nextToken, arrival, result: undefined }
+    this.reads.send(first, read, (result) => {
       subScan.result = result
-      this.mergeInOrder()
-      if (token === undefined) this.reads.hold(this.rows.concat(...this.subScans.map(rowsOf)))
+      this.holdRows()
+      resolve(undefined)
     })
+    return subScan
   }
 
-  /** Merges completed sub-scans in ring order, up to the first one that is still in flight. */
-  private mergeInOrder(): void {
-    if (this.reads.isFinished || this.isMerging) return
-    this.isMerging = true
-    for (
-      let subScan = this.subScans[0];
-      subScan?.result !== undefined;
-      subScan = this.subScans[0]
-    ) {
-      this.subScans.shift()
-      if (subScan.result instanceof RingKvError) this.reads.fail(subScan.result)
-      else this.mergePage(subScan, subScan.result)
-      subScan.result = undefined
-      if (this.reads.isFinished as boolean) return
-      if (this.window < WINDOW_MAX) this.window++
-    }
-    this.isMerging = false
-    this.readAhead()
+  private holdRows(): void {
+    if (this.page.token === undefined)
+      this.reads.hold(this.rows.concat(...this.subScans.map(rowsOf)))
   }
 
-  private mergePage(subScan: SubScan, { rows, next, readAt }: Page): void {
+  /** Returns the response if the page ends with this sub-scan. */
+  private mergeFirst(): Response | undefined {
+    const subScan = this.subScans.shift()!
+    const result = subScan.result!
+    subScan.result = undefined
+    if (result instanceof RingKvError) throw result
+    const { rows, next, readAt } = result
     this.at = readAt
     const shardEnd = this.page.token === undefined ? this.endOfShard(subScan.token) : subScan.end
     const coveredEnd = Math.min(shardEnd, this.until)
     const isTruncated = coveredEnd < subScan.end
     for (const row of isTruncated ? rows.slice(0, this.countBefore(coveredEnd, rows)) : rows) {
       if (!this.page.isOfPartition(row.key)) continue
-      if (this.isFull) {
-        this.respond(this.positionOf(this.rows[this.rows.length - 1]!))
-        return
-      }
+      if (this.isFull) return this.response(this.positionOf(this.rows.at(-1)!))
       this.rows.push(row)
       this.bytes += rowBytes(row)
     }
     if (next !== undefined && next.token < coveredEnd) {
-      if (this.wasCutByOtherPartition(rows)) {
-        this.sharesToken = true
-        this.readPartition(subScan.token, next)
-      } else this.respond(this.withoutForeignKey(next, subScan))
-      return
+      if (!this.wasCutByOtherPartition(rows))
+        return this.response(this.withoutForeignKey(next, subScan))
+      this.sharesToken = true
+      this.subScans.push(this.send(subScan.token, RING_END, next))
+      return undefined
     }
-    if (isTruncated && coveredEnd < this.until) {
-      const remainder: SubScan = {
-        token: coveredEnd,
-        after: undefined,
-        end: subScan.end,
-        result: undefined,
-      }
-      this.subScans.unshift(remainder)
-      if (!this.isFull) this.send(remainder)
-    }
-    const remainder =
-      coveredEnd < this.until ? (this.subScans[0]?.token ?? this.nextToken) : this.until
-    if (remainder >= this.until) this.respond(undefined)
-    else if (this.isFull || this.reads.isLate) this.respond({ token: remainder, key: '' as Key })
+    const nextToken = isTruncated ? coveredEnd : (this.subScans[0]?.token ?? this.nextToken)
+    if (coveredEnd >= this.until || nextToken >= this.until) return this.response(undefined)
+    if (this.isFull || this.reads.isLate) return this.response({ token: nextToken, key: '' as Key })
+    if (isTruncated) this.subScans.unshift(this.send(coveredEnd, subScan.end))
+    return undefined
   }
 
   /**
@@ -263,8 +248,8 @@ export class ScanCoordinator {
     return token ?? tokenOf(keyspace, key, rule)
   }
 
-  /** Sends the page. The next page, if any, continues after `position`. */
-  private respond(position: ScanPosition | undefined): void {
+  /** The next page, if any, continues after `position`. */
+  private response(position: ScanPosition | undefined): Response {
     const { keyspace, token, rule, reverse } = this.page
     const scan = {
       rows: this.rows.map(encodeRow),
@@ -276,7 +261,7 @@ export class ScanCoordinator {
       reverse,
     }
     this.rows.length = 0
-    this.reads.respond({ scan })
+    return { scan }
   }
 
   private cursorAt(position: ScanPosition): Buffer {

@@ -6,26 +6,21 @@
 import { timestamp } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { PointRead } from '../codec/read-codec.ts'
-import type { GatewayContext } from '../shared/context.ts'
-import { readKeys, type ReadKeysResult } from './read-keys.ts'
+import { readKeys, type KeyRows } from './read-keys.ts'
 import { currentTimestamp } from './read-timestamp.ts'
+import type { ShardCaller } from '../shared/shard-caller.ts'
 
-export function readForTransaction(
-  context: GatewayContext,
+export async function readForTransaction(
+  call: ShardCaller,
   { keyspace, keys, at: given }: PointRead,
   body: wire.BatchGetRequest.$Properties,
-  deadlineMs: number,
-  done: (result: ReadKeysResult) => void,
-): void {
+): Promise<KeyRows> {
   const floor = timestamp(body.floor ?? 0)
-  const at = given === 0 ? currentTimestamp(context, floor, { isValidatedLater: true }) : given
-  const readUntil = (wanted: number): void => {
+  const at = given === 0 ? currentTimestamp(call.context, floor, { isValidatedLater: true }) : given
+  for (let wanted = body.minValidUntil ?? 0; ;) {
     const minValidUntil = timestamp(Math.min(wanted, at))
-    readKeys(context, { kind: 'get', keyspace, keys, at, minValidUntil }, deadlineMs, (result) => {
-      const valid = 'error' in result ? undefined : result.valid
-      if (valid !== undefined && valid.from > valid.until) readUntil(valid.from)
-      else done(result)
-    })
+    const found = await readKeys(call, { kind: 'get', keyspace, keys, at, minValidUntil })
+    if (found.valid === undefined || found.valid.from <= found.valid.until) return found
+    wanted = found.valid.from
   }
-  readUntil(body.minValidUntil ?? 0)
 }

@@ -2,7 +2,6 @@
  * State and helpers shared by all request handlers of the gateway: clocks and deadlines, operation
  * ids, routing, and the encoding of errors for clients.
  */
-import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import type { HybridClock } from '../../../base/hybrid-clock.ts'
@@ -17,11 +16,8 @@ import {
 } from '../../../base/ids.ts'
 import { EXPIRY_MICROS_MAX, OperationIds } from '../../../base/operation-ids.ts'
 import { tokenOf } from '../../../model/token.ts'
-import { withDocumentsApart } from '../../../net/wire/conflict-codec.ts'
-import { asRingKvError, encodeError } from '../../../net/wire/error-codec.ts'
-import { decodeHeader, type WriteHeader } from '../../../net/wire/operation-id-codec.ts'
+import { encodeError } from '../../../net/wire/error-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { actorOf } from '../../../net/wire/request-context.ts'
 import { type NodeContext } from '../../common/context/node-context.ts'
 import type { Written } from '../codec/write-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -32,13 +28,9 @@ import type { AccessControl } from '../access/access-control.ts'
 import { boundId, checkSender } from '../access/bound-ids.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
-import { requestHashOf, type RequestContent } from './request-hash.ts'
-import { participantsOf } from './shard-fragments.ts'
-import { runInScope } from '../../../flow/request-scope.ts'
 import { Turns } from '../../flow/scheduling/turns.ts'
 import { withPairedContexts } from './paired-contexts.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
-import { UnaryWriter } from './unary-writer.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import type { LimitName } from '../../../flow/limits.ts'
 import type { WaitQueueOptions } from '../../../flow/wait-queue.ts'
@@ -48,7 +40,6 @@ import { FormerKeyspaces, locationsIn, type KeyLocation } from './former-keyspac
 const TIMEOUT_MS_MAX = 24 * 86_400_000
 /** How long a new keyspace or index may take to reach every node, in milliseconds. */
 export const MAP_PROPAGATION_MS = 1000
-const NO_LOCATIONS: readonly KeyLocation[] = []
 const EXPIRY_ADVICE =
   'expired values stop counting toward the quota automatically, usually within a minute or two'
 
@@ -90,34 +81,13 @@ export interface GatewayOptions extends Pick<
   readonly onBug: (error: unknown) => void
 }
 
-/**
- * Identifies one write request for deduplication. `lowWater` is the sequence number below which the
- * client has seen every outcome, so that shards can discard those outcomes.
- */
-export interface WriteIdentity {
-  readonly id: OperationId
-  readonly lowWater: number
-  readonly resent: boolean
-  readonly author: string
-  /** See request-hash.ts. */
-  readonly requestHash: number | undefined
-  /** The version of the cluster map by which the request's names were translated. */
-  readonly mapVersion: number
-  /** Set if the gateway minted the id; the response must then include it. */
-  readonly minted: OperationId | undefined
-  /**
-   * The keys in keyspaces that have lost their names, but that an earlier attempt may have used.
-   */
-  readonly former: readonly KeyLocation[]
-}
-
 export class GatewayContext {
   readonly options: GatewayOptions
   readonly formerKeyspaces: FormerKeyspaces
   /** The turns of the pages that read a whole keyspace, for lack of a key index. */
   readonly walks: Turns<KeyspaceId>
   /** Mints operation ids for unary calls that supply none. */
-  private readonly ids: OperationIds
+  readonly ids: OperationIds
 
   constructor(options: GatewayOptions) {
     this.options = options
@@ -145,10 +115,14 @@ export class GatewayContext {
     return this.options.router
   }
 
-  deadlineOf(request: { readonly timeoutMs?: number | null }): number {
+  /** Monotonic time, in milliseconds. */
+  get nowMs(): number {
+    return this.options.monotonic.monotonicMs()
+  }
+
+  deadlineOf(request: { readonly timeoutMs?: number | null }, startMs = this.nowMs): number {
     const timeoutMs = Math.min(request.timeoutMs ?? 0, TIMEOUT_MS_MAX)
-    const now = this.options.monotonic.monotonicMs()
-    return now + (timeoutMs === 0 ? this.options.requestTimeoutMs : timeoutMs)
+    return startMs + (timeoutMs === 0 ? this.options.requestTimeoutMs : timeoutMs)
   }
 
   /**
@@ -162,98 +136,6 @@ export class GatewayContext {
           'this node cannot determine cluster time: too few other nodes are reachable',
         )
       : new RingKvError('CLOCK_AHEAD', message)
-  }
-
-  /**
-   * Wraps the sender of a write for use with `identify`. Every response must be sent through the
-   * returned object.
-   */
-  writerOf(from: Requester): Requester {
-    return from.client === '' ? new UnaryWriter(from, this.ids) : from
-  }
-
-  /**
-   * Determines the operation id and author of a write, and mints an id if the request has none.
-   * @param from the result of `writerOf`
-   * @param keys every key that the request uses, and a key of each range's partition
-   * @throws RingKvError INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM, KEYSPACE_UNKNOWN
-   */
-  identify(
-    from: Requester,
-    header: wire.WriteHeader.$Properties | null | undefined,
-    actor: string | null | undefined,
-    keys: readonly KeyRef[],
-    content: RequestContent,
-  ): WriteIdentity {
-    const expected = header?.keyspaceId ?? 0
-    if (expected !== 0 && keys.some(({ keyspace }) => keyspace !== expected)) {
-      const message = `the keyspace was replaced: its name does not belong to keyspace ${expected}`
-      throw new RingKvError('KEYSPACE_UNKNOWN', message)
-    }
-    const decoded: WriteHeader = decodeHeader(header, from.client)
-    const author = actor ? actorOf(actor) : from.actor
-    const { lowWater, resent } = decoded
-    const requestHash = requestHashOf(this.cluster.view, content)
-    const mapVersion = this.cluster.view.version
-    if (decoded.id !== undefined) {
-      // A gRPC library may repeat a unary call without marking it.
-      const mayBeRetry = resent || from.client === ''
-      const former = mayBeRetry ? this.formerLocations(decoded.id, keys) : NO_LOCATIONS
-      return {
-        id: this.storedId(from, decoded.id),
-        lowWater,
-        resent,
-        author,
-        requestHash,
-        mapVersion,
-        minted: undefined,
-        former,
-      }
-    }
-    assert(from instanceof UnaryWriter, 'a write on a session has no operation id')
-    // A keyspace may be dropped before the outcome turns out to be unknown.
-    const { keyspaces } = this.cluster.shardSettings
-    const sent = from.mint((done) => {
-      const tokens = keys.flatMap(({ keyspace, key }) => {
-        const rules = keyspaces.get(keyspace)
-        return rules === undefined ? [] : tokenOf(keyspace, key, rules.partition)
-      })
-      runInScope(undefined, () => this.keep(id, tokens, this.deadlineOf({}), done))
-    })
-    const minted = this.ids.operationId(sent)
-    const id = this.storedId(from, minted)
-    return {
-      id,
-      lowWater: this.ids.lowWater(sent),
-      resent: false,
-      author,
-      requestHash,
-      mapVersion,
-      minted,
-      former: NO_LOCATIONS,
-    }
-  }
-
-  /** Asks the shards of the tokens to keep the id's outcome. `done` gets whether all of them do. */
-  keep(
-    id: OperationId,
-    tokens: readonly Token[],
-    deadlineMs: number,
-    done: (isKept: boolean) => void,
-  ): void {
-    const shards = participantsOf(this.shards, tokens)
-    let [open, isKept] = [shards.length, true]
-    if (open === 0) done(false)
-    for (const { token } of shards) {
-      this.router.propose(token, { kind: 'keep', id }, deadlineMs, (reply) => {
-        isKept &&= !(reply instanceof RingKvError)
-        if (--open > 0) return
-        // After a split, the retry of a command has reached only one half.
-        const hasSplit = participantsOf(this.shards, tokens).length > shards.length
-        if (isKept && hasSplit) this.keep(id, tokens, deadlineMs, done)
-        else done(isKept)
-      })
-    }
   }
 
   /** Call once per second. Sends the low-water marks that no write has taken to their shards. */
@@ -318,17 +200,6 @@ export class GatewayContext {
         `timestamp ${at} is more than ${maxSkewMicros(cluster.limits) / 1000} ms ahead of this node's clock; use a timestamp issued by the cluster`,
       )
     }
-  }
-
-  /**
-   * @param operation the request's operation id, which `OUTCOME_UNKNOWN` includes so that the
-   *   client can resolve it
-   */
-  respondError(from: Requester, id: number, error: unknown, operation?: OperationId): void {
-    const known = asRingKvError(error)
-    if (known.code === 'INTERNAL') this.options.onBug(error)
-    const encoded = this.encodeError(known, operation)
-    from.respond(id, { error: from.client === '' ? encoded : withDocumentsApart(encoded) })
   }
 
   /**

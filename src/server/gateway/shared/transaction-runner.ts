@@ -11,7 +11,7 @@ import type { Clock, Scheduler, Timer } from '../../../base/clock.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { operationKey, type OperationId, type Timestamp, type Token } from '../../../base/ids.ts'
 import type { Random } from '../../../base/random.ts'
-import { currentScope, runInScope } from '../../../flow/request-scope.ts'
+import { runInScope, type RequestScope } from '../../../flow/request-scope.ts'
 import type { CommandOf } from '../../../shard/messages/command.ts'
 import type { UnforgottenCommit } from '../../../shard/state/outcomes.ts'
 import type { CommandReply } from '../../../shard/messages/request.ts'
@@ -110,6 +110,12 @@ export interface TransactionRunnerOptions {
   readonly onViolation: (message: string) => void
 }
 
+/** The request that waits for an outcome. */
+interface Caller {
+  readonly deadlineMs: number
+  readonly scope: RequestScope | undefined
+}
+
 const COMPLETIONS = ['resolve', 'commit', 'abort'] as const
 
 type Machine = Coordinator | Recovery
@@ -142,15 +148,14 @@ export class TransactionRunner {
     this.deadlines = new Deadlines(clock, scheduler)
   }
 
-  /** Runs two-phase commit. `done` is called exactly once, at the deadline at the latest. */
+  /** Runs two-phase commit. It has a result at the deadline at the latest. */
   commit(
     { id, mapVersion, participants, plan, anchor, prepares }: PlannedTransaction,
-    deadlineMs: number,
-    done: (result: TransactionResult) => void,
-  ): void {
+    { deadlineMs, scope }: Caller,
+  ): Promise<TransactionResult> {
     const { clock, random, latestTimestamp } = this.options
     const now = clock.monotonicMs()
-    const execution = new ProtocolExecution(this, id, participants, prepares)
+    const execution = new ProtocolExecution(this, id, participants, prepares, scope)
     execution.mapVersion = mapVersion
     this.committing++
     execution.onFinished = () => this.committing--
@@ -170,14 +175,15 @@ export class TransactionRunner {
       execution,
       now,
     )
-    execution.onDecided = (outcome) => {
-      this.deadlines.remove(execution)
-      const { results, conflicts, readsHeldUntil, validatedRejecters } = coordinator
-      done({ outcome, results, conflicts, readsHeldUntil, validatedRejecters })
-    }
-    execution.deadlineMs = deadlineMs
-    this.deadlines.add(execution)
-    this.begin(execution, coordinator, () => coordinator.start(now))
+    return new Promise((resolve) => {
+      this.awaitDecision(execution, deadlineMs, (outcome) => {
+        // Copied, because the coordinator goes on to record the votes that arrive too late.
+        const [results, conflicts] = [[...coordinator.results], [...coordinator.conflicts]]
+        const { readsHeldUntil, validatedRejecters } = coordinator
+        resolve({ outcome, results, conflicts, readsHeldUntil, validatedRejecters })
+      })
+      this.begin(execution, coordinator, () => coordinator.start(now))
+    })
   }
 
   /**
@@ -187,18 +193,27 @@ export class TransactionRunner {
   recover(
     id: OperationId,
     participants: readonly Participant[],
+    { deadlineMs, scope }: Caller,
+  ): Promise<Outcome> {
+    const execution = new ProtocolExecution(this, id, participants, [], scope)
+    const recovery = this.recoveryOf(execution, participants, 'keys', deadlineMs)
+    return new Promise((resolve) => {
+      this.awaitDecision(execution, deadlineMs, resolve)
+      this.begin(execution, recovery, () => recovery.start(this.options.clock.monotonicMs()))
+    })
+  }
+
+  private awaitDecision(
+    execution: ProtocolExecution,
     deadlineMs: number,
     done: (outcome: Outcome) => void,
   ): void {
-    const execution = new ProtocolExecution(this, id, participants, [])
     execution.onDecided = (outcome) => {
       this.deadlines.remove(execution)
       done(outcome)
     }
     execution.deadlineMs = deadlineMs
     this.deadlines.add(execution)
-    const recovery = this.recoveryOf(execution, participants, 'keys', deadlineMs)
-    this.begin(execution, recovery, () => recovery.start(this.options.clock.monotonicMs()))
   }
 
   /**
@@ -342,7 +357,7 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   readonly id: OperationId
   private readonly prepares: readonly ParticipantPrepare[]
   private readonly stepTimeoutMs: number
-  private readonly scope = currentScope()
+  private readonly scope: RequestScope | undefined
   private isAbandoned = false
   private inEvent = false
   private readonly queued: (() => void)[] = []
@@ -354,7 +369,9 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     id: OperationId,
     participants: readonly Participant[],
     prepares: readonly ParticipantPrepare[],
+    scope?: RequestScope,
   ) {
+    this.scope = scope
     this.runner = runner
     this.id = id
     this.prepares = prepares

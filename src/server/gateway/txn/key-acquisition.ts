@@ -6,10 +6,8 @@
  * leases. A row is valid from its last change to its shard's read timestamp, and shards are asked
  * until these intervals overlap.
  */
-import type { Timer } from '../../../base/clock.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type OperationId, type Timestamp, type Token } from '../../../base/ids.ts'
-import { currentScope } from '../../../flow/request-scope.ts'
 import {
   RESERVATION_LEASE_MS,
   RESERVATION_MARGIN_MS,
@@ -18,9 +16,10 @@ import {
 import type { ReadRow, ReservedKey, ReserveRead } from '../../../shard/messages/request.ts'
 import { lastChangeOf } from '../../../versions/expiry.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import type { ResultOf } from '../../common/routing/replies.ts'
-import { isSingleShard, qualifiedKey } from '../shared/shard-fragments.ts'
+import { qualifiedKey } from '../shared/shard-fragments.ts'
 import { sendToHolders } from './reservation-steps.ts'
+import type { ShardCaller } from '../shared/shard-caller.ts'
+import type { ReplyTo } from '../../common/routing/replies.ts'
 
 /** Rows that keep changing are not reserved any more, so the request starts over. */
 const REREADS_MAX = 3
@@ -41,24 +40,62 @@ export interface AcquisitionRequest {
   readonly isOrdered: boolean
   /** The minimum read timestamp. */
   readonly floor: Timestamp
-  readonly deadlineMs: number
 }
 
-export type AcquisitionResult =
-  | {
-      readonly kind: 'granted'
-      /** By `qualifiedKey`. Rows that are too large are missing. */
-      readonly rows: ReadonlyMap<string, ReadRow>
-      readonly readAt: Timestamp
-    }
-  /** The request keeps what it has acquired, and must be repeated. */
-  | { readonly kind: 'waiting' }
-  | { readonly kind: 'failed'; readonly error: RingKvError }
-
-interface ShardRows {
-  readonly keys: readonly ReservedKey[]
-  readonly rows: readonly ReadRow[]
+export interface Grant {
+  /** By `qualifiedKey`. Rows that are too large are missing. */
+  readonly rows: ReadonlyMap<string, ReadRow>
   readonly readAt: Timestamp
+}
+
+type Terms = Pick<ReserveRead, 'keys' | 'isOrdered' | 'isLast' | 'at'>
+
+/** Returns undefined if the request must be repeated. It keeps what it has acquired. */
+export async function acquireKeys(
+  call: ShardCaller,
+  { id, age, shards, isOrdered, floor }: AcquisitionRequest,
+): Promise<Grant | undefined> {
+  const { context } = call
+  const waitUntilMs = context.nowMs + Math.min(RESERVATION_WAIT_MS, waitLeftMs(call))
+  const rows = new ReservedRows(shards, floor)
+  /** Returns the shard's read timestamp if it has granted its keys. */
+  const ask = async (shard: ShardKeys, terms: Terms): Promise<Timestamp | undefined> => {
+    const waitMs = Math.max(0, Math.ceil(waitUntilMs - context.nowMs))
+    const reply = await call.readSpan(shard.tokens, { kind: 'reserve', id, age, waitMs, ...terms })
+    if (reply?.isHeld !== true) return undefined
+    if (terms.keys.some(isRead)) rows.add(shard, reply)
+    return reply.readAt
+  }
+  const acquired: Token[] = []
+  // A parked request is not repeated, so nothing else renews the shards that it has acquired.
+  const renew = (): void => {
+    if (call.scope?.account?.isAbandoned === true) return
+    call.ignore(sendToHolders(call, { kind: 'renew', id }, acquired))
+    renewal = scheduler.after(RESERVATION_LEASE_MS / 2, renew)
+  }
+  const { scheduler } = context.router.options
+  let renewal = shards.length > 1 ? scheduler.after(RESERVATION_LEASE_MS / 2, renew) : undefined
+  try {
+    for (const shard of shards) {
+      const isLast = shard === shards.at(-1)
+      const keys = isLast ? shard.keys : shard.keys.map((key) => ({ ...key, withRow: false }))
+      const readAt = await ask(shard, { keys, isOrdered, isLast, at: floor })
+      if (readAt === undefined) return undefined
+      // A range has no row that tells when it last changed.
+      if (keys.some(({ range }) => range)) rows.raise(readAt)
+      acquired.push(...shard.tokens)
+    }
+    for (let rereads = 0; ; rereads++) {
+      const outdated = rows.outdated()
+      if (outdated.length === 0) return rows.grant(context)
+      if (rereads === REREADS_MAX) return undefined
+      const terms = { isOrdered: false, isLast: true, at: rows.changedAt }
+      const asked = outdated.map((shard) => ask(shard, { keys: shard.keys, ...terms }))
+      if ((await Promise.all(asked)).includes(undefined)) return undefined
+    }
+  } finally {
+    renewal?.cancel()
+  }
 }
 
 /**
@@ -83,158 +120,51 @@ export function keysByShard(context: GatewayContext, keys: readonly ReservedKey[
 }
 
 /** How long a request may still wait for its keys, in milliseconds. Not positive = not at all. */
-export function waitLeftMs(context: GatewayContext, deadlineMs: number): number {
-  return deadlineMs - RESERVATION_MARGIN_MS - context.options.monotonic.monotonicMs()
+export function waitLeftMs(call: ShardCaller): number {
+  return call.remainingMs - RESERVATION_MARGIN_MS
 }
 
-export class KeyAcquisition {
-  private readonly context: GatewayContext
-  private readonly request: AcquisitionRequest
-  private readonly waitUntilMs: number
-  private done: ((result: AcquisitionResult) => void) | undefined
-  private readonly found = new Map<ShardKeys, ShardRows>()
-  /** The shards whose rows are still to be read, or to be kept current. */
-  private readonly reading: Set<ShardKeys>
-  private floor: number
-  private rereads = 0
-  private readonly account = currentScope()?.account
-  /** How many of the shards have granted their keys. */
-  private acquired = 0
-  private renewal: Timer | undefined
+/** The rows that the shards have returned with their grants. */
+class ReservedRows {
+  /** No row has changed after this, so it is the least timestamp of a snapshot. */
+  changedAt: Timestamp
+  /** The shards whose rows are still to be read, or to be kept current, with their last reply. */
+  private readonly replies = new Map<ShardKeys, ReplyTo<'reserve'> | undefined>()
 
-  constructor(
-    context: GatewayContext,
-    request: AcquisitionRequest,
-    done: (result: AcquisitionResult) => void,
-  ) {
-    const nowMs = context.options.monotonic.monotonicMs()
-    this.context = context
-    this.request = request
-    this.waitUntilMs =
-      nowMs + Math.min(RESERVATION_WAIT_MS, waitLeftMs(context, request.deadlineMs))
-    this.done = done
-    this.reading = new Set(request.shards.filter(({ keys }) => keys.some(isRead)))
-    this.floor = request.floor
+  constructor(shards: readonly ShardKeys[], floor: Timestamp) {
+    this.changedAt = floor
+    for (const shard of shards) if (shard.keys.some(isRead)) this.replies.set(shard, undefined)
   }
 
-  start(): void {
-    this.acquire(0)
-    if (this.done !== undefined && this.request.shards.length > 1) this.scheduleRenewal()
-  }
-
-  /** A parked request is not repeated, so nothing else renews the shards that it has acquired. */
-  private scheduleRenewal(): void {
-    const { context, account } = this
-    const { id, shards, deadlineMs } = this.request
-    this.renewal = context.router.options.scheduler.after(RESERVATION_LEASE_MS / 2, () => {
-      if (account?.isAbandoned === true) return
-      const tokens = shards.slice(0, this.acquired).flatMap((shard) => shard.tokens)
-      sendToHolders(context, { kind: 'renew', id }, tokens, deadlineMs, () => undefined)
-      this.scheduleRenewal()
-    })
-  }
-
-  private acquire(index: number): void {
-    const { shards, isOrdered, floor } = this.request
-    const shard = shards[index]
-    this.acquired = index
-    if (shard === undefined) {
-      this.makeConsistent()
-      return
-    }
-    const isLast = index === shards.length - 1
-    const keys = isLast ? shard.keys : shard.keys.map((key) => ({ ...key, withRow: false }))
-    this.send(shard, { keys, isOrdered, isLast, at: floor }, (readAt) => {
-      // A range has no row that tells when it last changed.
-      if (keys.some(({ range }) => range)) this.floor = Math.max(this.floor, readAt)
-      this.acquire(index + 1)
-    })
-  }
-
-  private makeConsistent(): void {
-    const changedAt = timestamp(this.floor)
-    const outdated = [...this.reading].filter(
-      (shard) => (this.found.get(shard)?.readAt ?? -1) < changedAt,
-    )
-    if (outdated.length === 0) this.grant([...this.found.values()])
-    else if (this.rereads++ === REREADS_MAX) this.finish({ kind: 'waiting' })
+  add(shard: ShardKeys, reply: ReplyTo<'reserve'>): void {
+    const { rows, readAt } = reply
+    for (const row of rows) this.raise(lastChangeOf(row))
+    if (rows.length > 0) this.replies.set(shard, reply)
     else {
-      let pending = outdated.length
-      for (const shard of outdated) {
-        this.send(
-          shard,
-          { keys: shard.keys, isOrdered: false, isLast: true, at: changedAt },
-          () => {
-            if (--pending === 0) this.makeConsistent()
-          },
-        )
-      }
+      // Rows that were too large are read by the client, so they only set a minimum timestamp.
+      this.replies.delete(shard)
+      this.raise(readAt)
     }
   }
 
-  private grant(found: readonly ShardRows[]): void {
+  outdated(): ShardKeys[] {
+    const shards = [...this.replies.keys()]
+    return shards.filter((shard) => (this.replies.get(shard)?.readAt ?? -1) < this.changedAt)
+  }
+
+  grant({ options }: GatewayContext): Grant {
     const rows = new Map<string, ReadRow>()
-    for (const shard of found) {
-      shard.rows.forEach((row, i) => rows.set(qualifiedKey(shard.keys[i]!.keyspace, row.key), row))
+    let readAt = this.replies.size > 0 ? Infinity : Math.max(options.clock.now(), this.changedAt)
+    for (const [shard, reply] of this.replies) {
+      const keys = shard.keys.filter(isRead)
+      reply!.rows.forEach((row, i) => rows.set(qualifiedKey(keys[i]!.keyspace, row.key), row))
+      readAt = Math.min(readAt, reply!.readAt)
     }
-    const readAt =
-      found.length === 0
-        ? timestamp(Math.max(this.context.options.clock.now(), this.floor))
-        : timestamp(Math.min(...found.map((shard) => shard.readAt)))
-    this.finish({ kind: 'granted', rows, readAt })
+    return { rows, readAt: timestamp(readAt) }
   }
 
-  private send(
-    shard: ShardKeys,
-    terms: Pick<ReserveRead, 'keys' | 'isOrdered' | 'isLast' | 'at'>,
-    onGranted: (readAt: Timestamp) => void,
-  ): void {
-    const { context } = this
-    const { id, age, deadlineMs } = this.request
-    const waitMs = Math.max(
-      0,
-      Math.ceil(this.waitUntilMs - context.options.monotonic.monotonicMs()),
-    )
-    const read = { kind: 'reserve', id, age, waitMs, ...terms } as const
-    const span = {
-      isSingleShard: () => isSingleShard(context.shards, shard.tokens),
-      onSplit: () => this.finish({ kind: 'waiting' }),
-    }
-    const done = (reply: ResultOf<'reserve'>): void => {
-      if (reply instanceof RingKvError) this.finish({ kind: 'failed', error: reply })
-      else if (this.accept(shard, terms.keys.filter(isRead), reply)) onGranted(reply.readAt)
-    }
-    context.router.read(shard.tokens[0]!, read, deadlineMs, done, { span })
-  }
-
-  /** Returns whether the shard has granted its keys. Otherwise the acquisition ends. */
-  private accept(
-    shard: ShardKeys,
-    keys: readonly ReservedKey[],
-    reply: Exclude<ResultOf<'reserve'>, RingKvError>,
-  ): boolean {
-    if (!reply.isHeld) this.finish({ kind: 'waiting' })
-    else if (keys.length > 0) this.addRows(shard, { keys, rows: reply.rows, readAt: reply.readAt })
-    return this.done !== undefined
-  }
-
-  /** Rows that were too large are read by the client, so they only set a minimum timestamp. */
-  private addRows(shard: ShardKeys, found: ShardRows): void {
-    if (found.rows.length > 0) {
-      this.found.set(shard, found)
-      for (const row of found.rows) this.floor = Math.max(this.floor, lastChangeOf(row))
-    } else {
-      this.found.delete(shard)
-      this.reading.delete(shard)
-      this.floor = Math.max(this.floor, found.readAt)
-    }
-  }
-
-  private finish(result: AcquisitionResult): void {
-    const { done } = this
-    this.done = undefined
-    this.renewal?.cancel()
-    done?.(result)
+  raise(changedAt: number): void {
+    if (changedAt > this.changedAt) this.changedAt = timestamp(changedAt)
   }
 }
 

@@ -1,8 +1,8 @@
 /** Renews and releases reservations at the shards that hold them. */
-import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type OperationId, type Token } from '../../../base/ids.ts'
 import { RESERVATION_LEASE_MS } from '../../../base/reservation-limits.ts'
 import type { GatewayContext } from '../shared/context.ts'
+import { ShardCaller } from '../shared/shard-caller.ts'
 import { participantsOf } from '../shared/shard-fragments.ts'
 
 export function takesReservations({ cluster }: GatewayContext): boolean {
@@ -10,32 +10,26 @@ export function takesReservations({ cluster }: GatewayContext): boolean {
 }
 
 /**
- * Sends one request to each shard of these tokens. `done` receives whether the operation still
- * holds a key in all of them, or the first error.
+ * Sends one request to each shard of these tokens. Returns whether the operation still holds a key
+ * in all of them.
  */
-export function sendToHolders(
-  context: GatewayContext,
+export async function sendToHolders(
+  call: ShardCaller,
   { kind, id }: { readonly kind: 'renew' | 'release'; readonly id: OperationId },
   tokens: readonly Token[],
-  deadlineMs: number,
-  done: (isHeld: boolean | RingKvError) => void,
-): void {
-  const shards = participantsOf(context.shards, tokens)
-  const results: (boolean | RingKvError)[] = []
-  for (const { token } of shards) {
-    const read = { kind, id, at: timestamp(0) } as const
-    context.router.read(token, read, deadlineMs, (reply) => {
-      if (results.push(reply instanceof RingKvError ? reply : reply.isHeld) < shards.length) return
-      done(results.find((each) => each instanceof RingKvError) ?? !results.includes(false))
-    })
-  }
+): Promise<boolean> {
+  const shards = participantsOf(call.context.shards, tokens)
+  const read = { kind, id, at: timestamp(0) } as const
+  const replies = await Promise.all(shards.map(({ token }) => call.read(token, read)))
+  return replies.every(({ isHeld }) => isHeld)
 }
 
+/** Does not wait for the shards, because a lost release only lets a lease run out. */
 export function releaseKeys(
-  context: GatewayContext,
+  { context, scope }: Pick<ShardCaller, 'context' | 'scope'>,
   id: OperationId,
   tokens: readonly Token[],
 ): void {
-  const deadlineMs = context.options.monotonic.monotonicMs() + RESERVATION_LEASE_MS
-  sendToHolders(context, { kind: 'release', id }, tokens, deadlineMs, () => undefined)
+  const call = new ShardCaller(context, context.nowMs + RESERVATION_LEASE_MS, scope)
+  call.ignore(sendToHolders(call, { kind: 'release', id }, tokens))
 }

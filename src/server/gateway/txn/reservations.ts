@@ -15,9 +15,11 @@ import { RESPONSE_BYTES_MAX } from '../../../net/wire/response-size.ts'
 import type { ReadRow, ReservedKey } from '../../../shard/messages/request.ts'
 import { rowBytes } from '../../common/calls/row-bytes.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import { KeyAcquisition, keysByShard, type AcquisitionResult } from './key-acquisition.ts'
+import { acquireKeys, keysByShard, type Grant } from './key-acquisition.ts'
 import { releaseKeys, sendToHolders, takesReservations } from './reservation-steps.ts'
 import { participantsOf, qualifiedKey, tokensOf } from '../shared/shard-fragments.ts'
+import type { Call, Response } from '../shared/call.ts'
+import { returnError } from '../shared/shard-caller.ts'
 
 interface SessionReservation {
   readonly from: Requester
@@ -37,8 +39,8 @@ export class GatewayReservations {
     this.context = context
   }
 
-  reserve(from: Requester, request: wire.Request, body: wire.ReserveRequest.$Properties): void {
-    const { context } = this
+  async reserve(call: Call, body: wire.ReserveRequest.$Properties): Promise<Response> {
+    const { context, from } = call
     const id = this.idOf(from, body)
     if (id.expiry <= context.options.clock.peek()) {
       throw new RingKvError(
@@ -56,35 +58,28 @@ export class GatewayReservations {
     )
     const tokens = shards.map((shard) => shard.tokens[0]!)
     const age = timestamp(body.age || context.options.clock.peek())
-    const deadlineMs = context.deadlineOf(request)
     const isOrdered = body.holdsOthers !== true
     if (body.skippedCommit === true) context.options.meters.requests.retries++
-    const known = this.remember(from, id, tokens, deadlineMs)
-    new KeyAcquisition(context, { id, age, shards, isOrdered, floor, deadlineMs }, (result) => {
-      if (known !== undefined) known.untilMs = this.nowMs + RESERVATION_LEASE_MS
-      if (result.kind === 'failed' || !from.connected) releaseKeys(context, id, tokens)
-      if (result.kind === 'failed') context.respondError(from, request.id, result.error)
-      else from.respond(request.id, { reserve: responseOf(result, keys, age) })
-    }).start()
+    const known = this.remember(from, id, tokens, call.deadlineMs)
+    const grant = await acquireKeys(call, { id, age, shards, isOrdered, floor }).catch(returnError)
+    if (known !== undefined) known.untilMs = context.nowMs + RESERVATION_LEASE_MS
+    if (grant instanceof RingKvError || !from.connected) releaseKeys(call, id, tokens)
+    if (grant instanceof RingKvError) throw grant
+    return { reserve: grant ? responseOf(grant, keys, age) : { granted: false, age } }
   }
 
-  renew(from: Requester, request: wire.Request, body: wire.ReservationRequest.$Properties): void {
-    const { context } = this
-    const id = this.idOf(from, body)
+  async renew(call: Call, body: wire.ReservationRequest.$Properties): Promise<Response> {
+    const id = this.idOf(call.from, body)
     const tokens = this.tokensOf(body)
-    this.remember(from, id, tokens, this.nowMs + RESERVATION_WAIT_MS)
-    sendToHolders(context, { kind: 'renew', id }, tokens, context.deadlineOf(request), (held) => {
-      if (held instanceof RingKvError) context.respondError(from, request.id, held)
-      else from.respond(request.id, { reservation: { held } })
-    })
+    this.remember(call.from, id, tokens, this.context.nowMs + RESERVATION_WAIT_MS)
+    return { reservation: { held: await sendToHolders(call, { kind: 'renew', id }, tokens) } }
   }
 
-  /** Responds without waiting for the shards, because a lost release only lets a lease run out. */
-  release(from: Requester, request: wire.Request, body: wire.ReservationRequest.$Properties): void {
-    const id = this.idOf(from, body)
-    releaseKeys(this.context, id, this.tokensOf(body))
-    this.bySession.get(from.client)?.delete(operationKey(id))
-    from.respond(request.id, { reservation: { held: false } })
+  release(call: Call, body: wire.ReservationRequest.$Properties): Promise<Response> {
+    const id = this.idOf(call.from, body)
+    releaseKeys(call, id, this.tokensOf(body))
+    this.bySession.get(call.from.client)?.delete(operationKey(id))
+    return Promise.resolve({ reservation: { held: false } })
   }
 
   /** Releases the reservations of a session that has ended. */
@@ -94,21 +89,17 @@ export class GatewayReservations {
       // The client may have a new session already.
       if (from.connected) continue
       reservations!.delete(name)
-      releaseKeys(this.context, id, tokens)
+      releaseKeys({ context: this.context, scope: undefined }, id, tokens)
     }
   }
 
   /** Call once per second. */
   forgetExpired(): void {
-    const { nowMs } = this
+    const { nowMs } = this.context
     for (const [client, reservations] of this.bySession) {
       for (const [name, { untilMs }] of reservations) if (untilMs < nowMs) reservations.delete(name)
       if (reservations.size === 0) this.bySession.delete(client)
     }
-  }
-
-  private get nowMs(): number {
-    return this.context.options.monotonic.monotonicMs()
   }
 
   private idOf(from: Requester, body: wire.ReservationRequest.$Properties): OperationId {
@@ -166,11 +157,10 @@ export class GatewayReservations {
 
 /** @param keys one per key of the request; undefined = it was left out */
 function responseOf(
-  result: Exclude<AcquisitionResult, { kind: 'failed' }>,
+  result: Grant,
   keys: readonly (ReservedKey | undefined)[],
   age: number,
 ): wire.ReserveResponse.$Properties {
-  if (result.kind === 'waiting') return { granted: false, age }
   let bytes = 0
   const fits = (row: ReadRow): boolean => (bytes += rowBytes(row)) <= RESPONSE_BYTES_MAX / 2
   const grants = keys.map((key): wire.ReservedKey.$Properties => {

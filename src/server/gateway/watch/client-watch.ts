@@ -15,12 +15,12 @@ import { encodeResumeToken } from '../../../net/wire/watch-token.ts'
 import type { Watch } from '../codec/watch-codec.ts'
 import type { TokenMark } from '../../../net/wire/watch-token-mark.ts'
 import { encodeRow } from '../codec/read-codec.ts'
-import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { WaitingPool } from '../../flow/memory/pool.ts'
 import { ACKNOWLEDGE_MS, LONG_POLL_MS } from '../../common/calls/watch-protocol.ts'
 import { LARGE_BYTES } from '../../../flow/work-class.ts'
 import { BYTE_COST } from '../../flow/scheduling/work-costs.ts'
+import type { Call, Response } from '../shared/call.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { NOTHING_WRITTEN } from './shard-poller-set.ts'
 import { waitingSource, type SourceListener, type WatchSource } from './watch-source.ts'
@@ -49,8 +49,8 @@ export interface WatchHost {
 
 /** A long poll that is waiting for its response. */
 interface ParkedRequest {
-  readonly from: Requester
-  readonly id: number
+  readonly call: Call
+  readonly done: (response: Response) => void
   readonly sinceMs: number
 }
 
@@ -90,7 +90,7 @@ export class ClientWatch implements SourceListener {
     this.source = waitingSource(from)
     this.tokenIssued = resumed
     this.mark = host.newMark()
-    this.activeMs = this.upToDateMs = this.nowMs()
+    this.activeMs = this.upToDateMs = this.host.context.nowMs
   }
 
   /** For how long the client has not polled, or has polled too slowly to receive all events. */
@@ -112,14 +112,14 @@ export class ClientWatch implements SourceListener {
    * Handles a long poll for the events since the last response. It responds by `deadlineMs` at the
    * latest.
    */
-  request(from: Requester, id: number, deadlineMs = Infinity): void {
-    const nowMs = this.nowMs()
+  request(call: Call, done: ParkedRequest['done'], deadlineMs: number): void {
+    const nowMs = this.host.context.nowMs
     this.activeMs = nowMs
     if (this.parked !== undefined) {
       this.reject(rejectionError('INVALID_ARGUMENT', 'the watch already has an open request'))
     }
     this.host.window.release(this)
-    const parked: ParkedRequest = { from, id, sinceMs: nowMs }
+    const parked: ParkedRequest = { call, done, sinceMs: nowMs }
     this.parked = parked
     const remainingMs = deadlineMs - nowMs
     // Most requests need no timer, because `tick` responds long before their deadline.
@@ -178,14 +178,10 @@ export class ClientWatch implements SourceListener {
     )
   }
 
-  private nowMs(): number {
-    return this.host.context.options.monotonic.monotonicMs()
-  }
-
   /** At the deadline, responds to the parked request with whatever is available. */
   private setDeadline(parked: ParkedRequest, deadlineMs: number): void {
     const { scheduler } = this.host.context.router.options
-    this.deadlineTimer = scheduler.after(Math.max(0, deadlineMs - this.nowMs()), () => {
+    this.deadlineTimer = scheduler.after(Math.max(0, deadlineMs - this.host.context.nowMs), () => {
       if (this.parked !== parked) return
       if (this.source.hasStarted) this.respondNow(parked)
       else {
@@ -216,12 +212,12 @@ export class ClientWatch implements SourceListener {
     const rows = source.take(RESPONSE_BYTES)
     const bytes = before - source.pendingBytes
     if (rows.length > 0) this.mark = host.newMark()
-    if (bytes > SMALL_BYTES) host.window.hold(this, bytes, this.nowMs() + ACKNOWLEDGE_MS)
+    if (bytes > SMALL_BYTES) host.window.hold(this, bytes, this.host.context.nowMs + ACKNOWLEDGE_MS)
     this.respond(parked, rows, bytes)
   }
 
   private respond(parked: ParkedRequest, rows: readonly ReadRow[], bytes = 0): void {
-    const nowMs = this.nowMs()
+    const nowMs = this.host.context.nowMs
     const { position } = this.source
     const uncovered = this.source.uncovered(nowMs)
     const { shards, options } = this.host.context
@@ -248,15 +244,16 @@ export class ClientWatch implements SourceListener {
         ...(progressMs === undefined ? {} : { progressIntervalMs: progressMs }),
       },
     }
-    const send = (): void => parked.from.respond(parked.id, response)
+    const send = (): void => parked.done(response)
     if (bytes <= LARGE_BYTES) send()
-    else options.work.run('large', parked.from.peer, bytes * BYTE_COST, send)
+    else options.work.run('large', parked.call.peer, bytes * BYTE_COST, send)
   }
 
   private reject(error: RingKvError): void {
-    const { from, id } = this.parked!
+    const { call, done } = this.parked!
     this.unpark()
-    this.host.context.respondError(from, id, error)
+    // The end of a watch does not count as a failed request.
+    done(call.errorResponse(error))
   }
 
   private unpark(): void {

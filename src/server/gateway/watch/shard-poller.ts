@@ -86,7 +86,7 @@ export class ShardPoller {
   poll(): void {
     if (this.isClosed) return
     const { context, pollBytes } = this.owner
-    this.sentMs = context.options.monotonic.monotonicMs()
+    this.sentMs = context.nowMs
     const read = this.changesRead(this.at, pollBytes)
     const deadlineMs = this.sentMs + (this.takenUpTo === 0 ? START_TIMEOUT_MS : POLL_TIMEOUT_MS)
     context.router.read(this.start, read, deadlineMs, (reply) => this.done(reply), {

@@ -160,7 +160,7 @@ export class WatchSources {
   private grantPollers(watch: ClientWatch): void {
     this.startPollers(watch)
     this.dedicated.add(watch)
-    this.grantedMs = this.nowMs()
+    this.grantedMs = this.pool.context.nowMs
   }
 
   private share(group: KeyspaceWatches, watch: ClientWatch): void {
@@ -218,15 +218,11 @@ export class WatchSources {
   private advanceQueue(): void {
     for (const watch of this.queue) {
       if (this.hasCapacity(SOURCE_LIMITS.dedicatedPollers)) this.grantPollers(watch)
-      else if (this.nowMs() - this.grantedMs >= STALLED_MS) {
+      else if (this.pool.context.nowMs - this.grantedMs >= STALLED_MS) {
         this.queue.delete(watch)
         watch.failed(this.limit.refuse())
       } else return
     }
-  }
-
-  private nowMs(): number {
-    return this.pool.context.options.monotonic.monotonicMs()
   }
 
   // ---- probes and feeds

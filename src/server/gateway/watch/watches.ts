@@ -21,6 +21,7 @@ import { PollerPool } from './shard-poller-set.ts'
 import { StalledWatches } from './stalled-watches.ts'
 import { ClientWatch, type WatchHost } from './client-watch.ts'
 import { WatchSources } from './watch-sources.ts'
+import type { Call, Response } from '../shared/call.ts'
 
 const TICK_MS = 250
 /**
@@ -82,7 +83,7 @@ export class GatewayWatches implements WatchHost {
   }
 
   lagMs(): number {
-    const nowMs = this.context.options.monotonic.monotonicMs()
+    const { nowMs } = this.context
     let lagMs = Math.max(0, ...this.stalled.list().map(({ sinceMs }) => nowMs - sinceMs))
     for (const clientWatches of this.clientWatches.values())
       for (const { clientWatch } of clientWatches.values())
@@ -98,22 +99,25 @@ export class GatewayWatches implements WatchHost {
    * @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM,
    * OVERLOADED, SHUTTING_DOWN, SNAPSHOT_TOO_OLD, WRONG_CLUSTER
    */
-  poll(from: Requester, request: wire.Request, body: wire.WatchRequest.$Properties): void {
+  poll(call: Call, body: wire.WatchRequest.$Properties): Promise<Response> {
+    const { from } = call
     if (this.isDraining) throw shuttingDownError()
     const watchId = body.watch ?? 0
     this.stalled.delete(from, watchId)
     if (from.client !== '' && sameBytes(CANCEL_TOKEN, body.token)) {
       this.remove(from, watchId)
-      from.respond(request.id, { watch: {} })
-      return
+      return Promise.resolve({ watch: {} })
     }
     const existing = this.clientWatches.get(from)?.get(watchId)?.clientWatch
     const continues =
       existing?.hasReportedFailure === false && sameBytes(existing.token, body.token)
-    const clientWatch = continues ? existing : this.create(from, watchId, body)
-    const isBounded = request.timeoutMs > 0
-    clientWatch.request(from, request.id, isBounded ? this.context.deadlineOf(request) : Infinity)
-    if (clientWatch.hasReportedFailure) this.remove(from, watchId)
+    return call.until((done) => {
+      const clientWatch = continues ? existing : this.create(from, watchId, body)
+      const deadlineMs = call.request.timeoutMs > 0 ? call.deadlineMs : Infinity
+      call.dropBody()
+      clientWatch.request(call, done, deadlineMs)
+      if (clientWatch.hasReportedFailure) this.remove(from, watchId)
+    })
   }
 
   /** Removes the watches of a client that has disconnected. */
@@ -222,7 +226,7 @@ export class GatewayWatches implements WatchHost {
   }
 
   private tick(): void {
-    const nowMs = this.context.options.monotonic.monotonicMs()
+    const { nowMs } = this.context
     this.sources.tick(nowMs)
     this.window.tick(nowMs)
     const due: ClientWatch[] = []

@@ -47,7 +47,6 @@ export class Ticket implements RequestScope, ReadAccount {
   /** 0 once released. */
   private bytes: number
   private finished: (() => void) | undefined = undefined
-  private cleanUp: (() => void) | undefined = undefined
   /** The bytes of its rows, and what the pool holds for them and for those that are expected. */
   private rowBytes = 0
   private heldBytes = 0
@@ -85,7 +84,7 @@ export class Ticket implements RequestScope, ReadAccount {
   submit(handler: RequestHandler, request: wire.Request): void {
     this.id = request.id
     this.body = request.body
-    runInScope(this, () => handler.request(this.owner, request))
+    runInScope(this, () => handler.request(this.owner, request, this))
   }
 
   /**
@@ -164,12 +163,7 @@ export class Ticket implements RequestScope, ReadAccount {
     if (this.body !== 'batchPut') this.operation ??= id
   }
 
-  onFailure(cleanUp: () => void): void {
-    this.cleanUp = cleanUp
-  }
-
   failed(error: unknown): void {
-    this.cleanUp?.()
     this.intake.options.log({ kind: 'handler-failed', where: `request ${this.body ?? ''}`, error })
     this.owner.requestFailed(this, this.errorFor(error))
   }

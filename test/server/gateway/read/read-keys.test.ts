@@ -2,24 +2,24 @@ import assert from 'node:assert/strict'
 import { RingKvError } from '../../../../src/base/errors.ts'
 import { keyOfText, keyText, timestamp } from '../../../../src/base/ids.ts'
 import type { GatewayContext } from '../../../../src/server/gateway/shared/context.ts'
-import { readKeys, type ReadKeysResult } from '../../../../src/server/gateway/read/read-keys.ts'
+import { readKeys, type KeyRows } from '../../../../src/server/gateway/read/read-keys.ts'
 import type { RoutedRequest } from '../../../../src/server/common/routing/routed-request.ts'
 import { KEYSPACE } from '../../../shard/replica.ts'
 import { NumericKeyLocator } from '../numeric-key-locator.ts'
 import { fakeRouter } from '../fake-router.ts'
+import { ShardCaller } from '../../../../src/server/gateway/shared/shard-caller.ts'
+import { promisesSettle } from '../../promises.ts'
 
 describe('a multi-key read across shards', () => {
   let locator: NumericKeyLocator
   let asked: RoutedRequest[]
-  let results: ReadKeysResult[]
 
   beforeEach(() => {
     locator = new NumericKeyLocator(100)
     asked = []
-    results = []
   })
 
-  function read(...names: string[]): void {
+  function read(...names: string[]): Promise<KeyRows> {
     const context = {
       shards: locator.shards,
       tokenOf: locator.tokenOf.bind(locator),
@@ -27,7 +27,7 @@ describe('a multi-key read across shards', () => {
     } as unknown as GatewayContext
     const keys = names.map(keyOfText)
     const wanted = { kind: 'get', keyspace: KEYSPACE, keys, at: timestamp(0) } as const
-    readKeys(context, wanted, 1_000, (found) => results.push(found))
+    return readKeys(new ShardCaller(context, 1_000), wanted)
   }
 
   /** Responds as the shard, using each key's number as its version timestamp. */
@@ -44,47 +44,37 @@ describe('a multi-key read across shards', () => {
     request.done({ kind: 'rows', rows, readAt: timestamp(readAt) })
   }
 
-  function versions(): readonly number[] {
-    assert.equal(results.length, 1)
-    const [found] = results
-    assert(found !== undefined && 'rows' in found)
-    return found.rows.map(({ timestamp: at }) => at)
-  }
+  const versionsOf = ({ rows }: KeyRows): number[] => rows.map(({ timestamp: at }) => at)
 
-  it('returns the rows in the order of the requested keys', () => {
-    read('101', '1', '102')
+  it('returns the rows in the order of the requested keys', async () => {
+    const found = read('101', '1', '102')
     assert.equal(asked.length, 2)
     respond(asked[1]!, 5)
-    assert.equal(results.length, 0)
+    await promisesSettle()
     respond(asked[0]!, 4)
-    assert.deepEqual(versions(), [101, 1, 102])
+    assert.deepEqual(versionsOf(await found), [101, 1, 102])
   })
 
-  it('regroups its keys after a split, even if the keyspace has been dropped', () => {
-    read('1', '50', '101')
+  it('regroups its keys after a split, even if the keyspace has been dropped', async () => {
+    const found = read('1', '50', '101')
     locator.dropped = true
     locator.cut(25, 100)
     assert.equal(asked[0]!.options!.span!.isSingleShard(), false)
     asked[0]!.options!.span!.onSplit(false)
+    await promisesSettle()
     assert.equal(asked.length, 4)
     for (const request of asked.slice(1)) respond(request, 5)
-    assert.deepEqual(versions(), [1, 50, 101])
+    assert.deepEqual(versionsOf(await found), [1, 50, 101])
   })
 
-  it('reports a dropped keyspace as an error without throwing', () => {
+  it('reports a dropped keyspace', async () => {
     locator.dropped = true
-    read('1')
-    const [found] = results
-    assert(found !== undefined && 'error' in found)
-    assert.equal(found.error.code, 'KEYSPACE_UNKNOWN')
+    await assert.rejects(read('1'), { code: 'KEYSPACE_UNKNOWN' })
   })
 
-  it('fails with the first error', () => {
-    read('1', '101')
-    const message = 'the disk is full'
-    asked[0]!.done(new RingKvError('OVERLOADED', message, { retryAfterMs: 7 }))
-    respond(asked[1]!, 5)
-    assert.equal(results.length, 1)
-    assert('error' in results[0]! && results[0].error.code === 'OVERLOADED')
+  it('fails with the first error, without waiting for the other shards', async () => {
+    const found = read('1', '101')
+    asked[0]!.done(new RingKvError('OVERLOADED', 'the disk is full', { retryAfterMs: 7 }))
+    await assert.rejects(found, { code: 'OVERLOADED' })
   })
 })

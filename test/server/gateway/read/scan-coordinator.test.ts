@@ -17,9 +17,8 @@ import {
 import { RELEASE } from '../../../../src/base/release.ts'
 import { SeededRandom } from '../../../../src/base/random.ts'
 import { tokenOf } from '../../../../src/model/token.ts'
-import { decodeScan } from '../../../../src/server/gateway/codec/read-codec.ts'
-import { wire } from '../../../../src/net/wire/protobuf.ts'
-import type { Requester } from '../../../../src/net/session/request-handler.ts'
+import { decodeScan, encodeCursor } from '../../../../src/server/gateway/codec/read-codec.ts'
+import type { wire } from '../../../../src/net/wire/protobuf.ts'
 import { ClusterState } from '../../../../src/server/common/cluster/cluster-state.ts'
 import type { GatewayContext } from '../../../../src/server/gateway/shared/context.ts'
 import { ScanCoordinator } from '../../../../src/server/gateway/read/scan-coordinator.ts'
@@ -28,8 +27,10 @@ import type { Read, ReadReply } from '../../../../src/shard/messages/request.ts'
 import { runs } from '../../../properties.ts'
 import { fakeRouter } from '../fake-router.ts'
 import { testPools } from '../../services/intake/support.ts'
-import { PageReads } from '../../../../src/server/gateway/read/page-reads.ts'
-import { FakeTime } from '../../../client/fake-time.ts'
+import { readPage } from '../../../../src/server/gateway/read/page-reads.ts'
+import { ShardCaller } from '../../../../src/server/gateway/shared/shard-caller.ts'
+import type { Call } from '../../../../src/server/gateway/shared/call.ts'
+import { promisesSettle } from '../../promises.ts'
 
 type ScanRead = Extract<Read, { kind: 'scan' }>
 type Place = { readonly token: number; readonly key: Key }
@@ -68,39 +69,35 @@ class ScannedRing {
     this.publish()
   }
 
-  begin(
+  /** Reads a page, and calls `step` whenever the scan waits. Late responses have no effect. */
+  async page(
     limit: number,
     cursor: Uint8Array | undefined,
-    respond: (response: Response) => void,
+    step = (): void => this.respond(this.asked.shift()!),
     partitionOf = '',
-  ): void {
+  ): Promise<Response> {
     const context = {
       cluster: this.cluster,
-      options: {
-        monotonic: { monotonicMs: () => this.nowMs },
-        pools: testPools(),
-        load: { isOverloaded: false },
-      },
-      router: {
-        ...fakeRouter((request: RoutedRequest) => this.send(request)),
-        options: { scheduler: new FakeTime() },
-      },
-      deadlineOf: () => this.nowMs + 1_000,
+      options: { pools: testPools(), load: { isOverloaded: false } },
+      router: fakeRouter((request: RoutedRequest) => this.send(request)),
       // The keyspace may be dropped while the scan is in progress.
       tokenOf: () => assert.fail('the cluster does not know the rule any more'),
-      respondError: (_from: Requester, _id: number, error: unknown) => {
-        throw error
-      },
     } as unknown as GatewayContext
+    Object.defineProperty(context, 'nowMs', { get: () => this.nowMs })
     const page = decodeScan(this.cluster, {
       limit,
       at: partitionOf === '' ? 77 : 0,
       partitionOf: Buffer.from(partitionOf),
       ...(cursor === undefined ? {} : { cursor }),
     })
-    const from = { respond: (_id: number, response: Response) => respond(response) } as Requester
-    const run = (reads: PageReads) => new ScanCoordinator(reads).start()
-    run(new PageReads(context, from, new wire.Request(), page, run))
+    const call = new ShardCaller(context, this.nowMs + 1_000) as Call
+    const response = readPage(call, page, (reads) => new ScanCoordinator(reads).read())
+    while ((await Promise.race([response, promisesSettle()])) === undefined) {
+      assert(this.asked.length > 0, 'the scan is stuck with no request in flight')
+      step()
+    }
+    for (const late of this.asked.splice(0)) this.respond(late)
+    return response
   }
 
   /** Responds to the request as the shard that currently owns its token. */
@@ -187,41 +184,41 @@ function namesOf(response: Response): string[] {
 describe('a scan over many shards', () => {
   it('returns every row once, in ring order, under any response order and concurrent splits', async () => {
     await fc.assert(
-      fc.property(fc.nat(), fc.integer({ min: 1, max: 20 }), fc.nat(60), (seed, shards, count) => {
-        const random = new SeededRandom(seed)
-        const ring = new ScannedRing(
-          Array.from({ length: count }, (_, i) => `key-${i}`),
-          shards,
-        )
-        const found: string[] = []
-        let cursor: Uint8Array | undefined
-        for (let pages = 0; pages < 200; pages++) {
-          let response: Response | undefined
-          const limit = random.integer(1, 30)
-          ring.begin(limit, cursor, (result) => (response = result))
-          while (response === undefined) {
-            if (random.float() < 0.2) ring.split(random.integer(0, TOKEN_END - 1))
-            const [next] = ring.asked.splice(random.integer(0, ring.asked.length - 1), 1)
-            assert(next !== undefined, 'the scan is stuck with no request in flight')
-            if (random.float() < 0.5) ring.respond(next)
-            else {
-              // The response is computed before the split and delivered after it.
-              const reply = ring.replyTo(next)
-              ring.split(random.integer(0, TOKEN_END - 1))
-              next.done(reply)
-            }
+      fc.property(
+        fc.nat(),
+        fc.integer({ min: 1, max: 20 }),
+        fc.nat(60),
+        async (seed, shards, count) => {
+          const random = new SeededRandom(seed)
+          const ring = new ScannedRing(
+            Array.from({ length: count }, (_, i) => `key-${i}`),
+            shards,
+          )
+          const found: string[] = []
+          let cursor: Uint8Array | undefined
+          for (let pages = 0; pages < 200; pages++) {
+            const limit = random.integer(1, 30)
+            const response = await ring.page(limit, cursor, () => {
+              if (random.float() < 0.2) ring.split(random.integer(0, TOKEN_END - 1))
+              const next = ring.asked.splice(random.integer(0, ring.asked.length - 1), 1)[0]!
+              if (random.float() < 0.5) ring.respond(next)
+              else {
+                // The response is computed before the split and delivered after it.
+                const reply = ring.replyTo(next)
+                ring.split(random.integer(0, TOKEN_END - 1))
+                next.done(reply)
+              }
+            })
+            const names = namesOf(response)
+            assert(names.length <= limit)
+            found.push(...names)
+            cursor = response.scan!.cursor ?? undefined
+            if (cursor === undefined) break
           }
-          // Responses to read-ahead arrive after the page is complete and have no effect.
-          for (const late of ring.asked.splice(0)) ring.respond(late)
-          const names = namesOf(response)
-          assert(names.length <= limit)
-          found.push(...names)
-          cursor = response.scan!.cursor ?? undefined
-          if (cursor === undefined) break
-        }
-        assert.deepEqual(found, ring.names)
-        assert(ring.mostAtOnce <= 16, `${ring.mostAtOnce} shards at once`)
-      }),
+          assert.deepEqual(found, ring.names)
+          assert(ring.mostAtOnce <= 16, `${ring.mostAtOnce} shards at once`)
+        },
+      ),
       runs(300),
     )
   })
@@ -229,56 +226,62 @@ describe('a scan over many shards', () => {
   it('can be read in parallel segments without duplicate or missing rows', async () => {
     let divided = 0
     await fc.assert(
-      fc.property(fc.nat(), fc.integer({ min: 1, max: 20 }), fc.nat(200), (seed, shards, count) => {
-        const random = new SeededRandom(seed)
-        const keys = Array.from({ length: count }, (_, i) => `key-${i}`)
-        const ring = new ScannedRing(keys, shards)
-        const namesFrom = (cursor: Uint8Array | undefined): string[] => {
-          let response: Response | undefined
-          ring.begin(random.integer(1, 30), cursor, (result) => (response = result))
-          while (response === undefined) {
-            if (random.float() < 0.1) ring.split(random.integer(0, TOKEN_END - 1))
-            ring.respond(ring.asked.shift()!)
+      fc.property(
+        fc.nat(),
+        fc.integer({ min: 1, max: 20 }),
+        fc.nat(200),
+        async (seed, shards, count) => {
+          const random = new SeededRandom(seed)
+          const keys = Array.from({ length: count }, (_, i) => `key-${i}`)
+          const ring = new ScannedRing(keys, shards)
+          const namesFrom = async (cursor: Uint8Array | undefined): Promise<string[]> => {
+            const response = await ring.page(random.integer(1, 30), cursor, () => {
+              if (random.float() < 0.1) ring.split(random.integer(0, TOKEN_END - 1))
+              ring.respond(ring.asked.shift()!)
+            })
+            const { cursor: next, parts: segments = [] } = response.scan!
+            const usesSegments = segments!.length > 0 && random.float() < 0.7
+            if (usesSegments) divided++
+            const remainder = usesSegments
+              ? segments!.map(({ cursor: segment }) => segment!)
+              : next
+                ? [next]
+                : []
+            const names = namesOf(response)
+            for (const part of remainder) names.push(...(await namesFrom(part)))
+            return names
           }
-          ring.asked.length = 0
-          const { cursor: next, parts: segments = [] } = response.scan!
-          const usesSegments = segments!.length > 0 && random.float() < 0.7
-          if (usesSegments) divided++
-          const remainder = usesSegments
-            ? segments!.map(({ cursor: segment }) => segment!)
-            : next
-              ? [next]
-              : []
-          return [...namesOf(response), ...remainder.flatMap(namesFrom)]
-        }
-        assert.deepEqual(namesFrom(undefined), ring.names)
-      }),
+          assert.deepEqual(await namesFrom(undefined), ring.names)
+        },
+      ),
       runs(200),
     )
     assert(divided > 100, `only ${divided} pages returned segments`)
   })
 
-  it('of one partition omits another partition with the same token', () => {
+  it('of one partition omits another partition with the same token', async () => {
     // xxh32 with the default keyspace's seed hashes both to 2830245266.
     const ring = new ScannedRing(['p5360', 'p182429', 'other'], 3)
-    let response: Response | undefined
-    ring.begin(10, undefined, (result) => (response = result), 'p5360')
-    for (const request of ring.asked.splice(0)) ring.respond(request)
-    assert.deepEqual(namesOf(response!), ['p5360'])
+    assert.deepEqual(namesOf(await ring.page(10, undefined, undefined, 'p5360')), ['p5360'])
   })
 
-  it('ends a page at a shard boundary once half of its time has passed, and misses no row', () => {
+  it('is empty if its cursor ends before it begins', async () => {
+    const ring = new ScannedRing(['a', 'b', 'c'], 3)
+    const position = { token: 9, key: keyOfText('') }
+    const cursor = encodeCursor(decodeScan(ring.cluster, {}), position, timestamp(77), 5)
+    const response = await ring.page(10, cursor)
+    assert.deepEqual([namesOf(response), response.scan!.cursor], [[], null])
+  })
+
+  it('ends a page at a shard boundary once half of its time has passed, and misses no row', async () => {
     const ring = new ScannedRing(['a', 'b', 'c'], 40)
     const pages: string[][] = []
     let cursor: Uint8Array | undefined
     do {
-      let response: Response | undefined
-      ring.begin(10, cursor, (result) => (response = result))
-      while (response === undefined) {
+      const response = await ring.page(10, cursor, () => {
         ring.nowMs += 50
         ring.respond(ring.asked.shift()!)
-      }
-      ring.asked.length = 0
+      })
       pages.push(namesOf(response))
       cursor = response.scan!.cursor ?? undefined
     } while (cursor !== undefined)
@@ -286,36 +289,32 @@ describe('a scan over many shards', () => {
     assert.deepEqual(pages.flat(), ring.names)
   })
 
-  it('reads shards in parallel and widens the window while they return few rows', () => {
+  it('reads shards in parallel and widens the window while they return few rows', async () => {
     const ring = new ScannedRing([], 64)
-    let done = 0
-    ring.begin(10, undefined, () => done++)
     const rounds: number[] = []
-    while (done === 0) {
+    await ring.page(10, undefined, () => {
       rounds.push(ring.asked.length)
       for (const request of ring.asked.splice(0)) ring.respond(request)
-    }
+    })
     assert.deepEqual(rounds.slice(0, 3), [4, 8, 16])
     assert(rounds.every((round) => round <= 16))
   })
 
-  it('reads only a few shards if the first ones fill the page', () => {
+  it('reads only a few shards if the first ones fill the page', async () => {
     const ring = new ScannedRing(
       Array.from({ length: 500 }, (_, i) => `key-${i}`),
       50,
     )
-    const responses: Response[] = []
-    ring.begin(5, undefined, (response) => responses.push(response))
     let reads = 0
-    while (responses.length === 0) {
+    const response = await ring.page(5, undefined, () => {
       reads++
       ring.respond(ring.asked.shift()!)
-    }
+    })
     assert.equal(reads, 1)
-    assert.deepEqual(namesOf(responses[0]!), ring.names.slice(0, 5))
+    assert.deepEqual(namesOf(response), ring.names.slice(0, 5))
   })
 
-  it('keeps a page below the message size limit', () => {
+  it('keeps a page below the message size limit', async () => {
     const ring = new ScannedRing(
       Array.from({ length: 64 }, (_, i) => `key-${i}`),
       8,
@@ -324,10 +323,7 @@ describe('a scan over many shards', () => {
     const found: string[] = []
     let cursor: Uint8Array | undefined
     do {
-      let response: Response | undefined
-      ring.begin(1000, cursor, (result) => (response = result))
-      while (response === undefined) ring.respond(ring.asked.shift()!)
-      ring.asked.length = 0
+      const response = await ring.page(1000, cursor)
       const names = namesOf(response)
       assert(names.length <= 6, `${names.length} rows of 200 kB in one page`)
       found.push(...names)
@@ -336,7 +332,7 @@ describe('a scan over many shards', () => {
     assert.deepEqual(found, ring.names)
   })
 
-  it('works when every leader responds synchronously', () => {
+  it('works when every leader responds synchronously', async () => {
     const ring = new ScannedRing(
       Array.from({ length: 100 }, (_, i) => `key-${i}`),
       40,
@@ -345,10 +341,8 @@ describe('a scan over many shards', () => {
       for (const request of requests) ring.respond(request)
       return 0
     }
-    const responses: Response[] = []
-    ring.begin(1000, undefined, (response) => responses.push(response))
-    assert.equal(responses.length, 1)
-    assert.deepEqual(namesOf(responses[0]!), ring.names)
-    assert.equal(responses[0]!.scan!.cursor ?? undefined, undefined)
+    const response = await ring.page(1000, undefined)
+    assert.deepEqual(namesOf(response), ring.names)
+    assert.equal(response.scan!.cursor ?? undefined, undefined)
   })
 })

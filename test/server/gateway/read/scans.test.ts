@@ -64,7 +64,7 @@ describe('scans in a cluster', () => {
     await cluster.waitFor(kv.deleteRange({ partitionOf, end: live }))
     await cluster.waitFor(kv.deleteRange({ partitionOf, start: `${live}\0` }))
     await cluster.time.pass(5000)
-    const requests = sinon.spy(ScanCoordinator.prototype, 'start')
+    const requests = sinon.spy(ScanCoordinator.prototype, 'read')
     for (const reverse of [false, true]) {
       for (const read of [scan, scanInTransaction]) {
         requests.resetHistory()
@@ -77,7 +77,7 @@ describe('scans in a cluster', () => {
   it('pass the keys of another partition with the same token in one request', async () => {
     // xxh32 with the default keyspace's seed hashes both partitions to 2830245266.
     await putAll([...keysOf('a{p5360}', 0, 50), 'b{p182429}', ...keysOf('c{p5360}', 0, 50)])
-    const requests = sinon.spy(ScanCoordinator.prototype, 'start')
+    const requests = sinon.spy(ScanCoordinator.prototype, 'read')
     for (const reverse of [false, true]) {
       assert.deepEqual(await scan({ partitionOf: '{p182429}', reverse, limit: 1 }), ['b{p182429}'])
     }

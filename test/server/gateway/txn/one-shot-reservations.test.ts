@@ -12,7 +12,7 @@ import { fakeRouter } from '../fake-router.ts'
  * Starts a transaction on two shards, at a leader that never grants its keys. Like a real one, the
  * leader responds when the request's wait is over, which may be at once.
  */
-function startWithin(timeoutMs: number) {
+async function startWithin(timeoutMs: number) {
   let nowMs = 0
   const waits: number[] = []
   const runs: number[] = []
@@ -32,26 +32,32 @@ function startWithin(timeoutMs: number) {
       limits: { transactionParticipants: 2 },
       view: { settings: DEFAULT_SETTINGS },
     },
-    options: { access: { isSecure: false }, monotonic: { monotonicMs: () => nowMs } },
+    options: { access: { isSecure: false } },
+    get nowMs() {
+      return nowMs
+    },
   }
   const then = ['a', 'b'].map((key) => ({ kind: 'get', keyspace: KEYSPACE, key: keyOfText(key) }))
   const call = {
-    deadlineMs: timeoutMs,
-    request: { transaction: { compares: [], then, otherwise: [] }, tokens: [0, 1], age: 1 },
+    context,
+    client: { from: {} },
+    remainingMs: timeoutMs,
+    transaction: { compares: [], then, otherwise: [] },
+    tokens: [0, 1],
+    age: 1,
     writeIdentity: { id: operationId(1), resent: false },
   }
-  new OneShotReservations(context as never).start({} as never, call as never, true, () =>
-    runs.push(nowMs),
-  )
+  const run = () => Promise.resolve(runs.push(nowMs))
+  await new OneShotReservations(context as never).holding(call as never, true, run)
   return { waits, runs }
 }
 
 describe('a one-shot transaction whose keys stay reserved', () => {
-  it('runs without them when its time to wait is over', () => {
-    assert.deepEqual(startWithin(1000), { waits: [400, 275], runs: [675] })
+  it('runs without them when its time to wait is over', async () => {
+    assert.deepEqual(await startWithin(1000), { waits: [400, 275], runs: [675] })
   })
 
-  it('asks only once if it has no time to wait', () => {
-    assert.deepEqual(startWithin(80), { waits: [0], runs: [0] })
+  it('asks only once if it has no time to wait', async () => {
+    assert.deepEqual(await startWithin(80), { waits: [0], runs: [0] })
   })
 })

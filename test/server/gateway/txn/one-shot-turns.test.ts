@@ -10,11 +10,11 @@ describe('a burst of cross-shard one-shot transactions', () => {
   it('runs at most 128 at once on a gateway, and commits them all', async () => {
     const cluster = await RigCluster.started({ nodes: 1, seed: 4, settings: { initialShards: 2 } })
     const client = cluster.client(1)
-    const started = sinon.spy(OneShotReservations.prototype, 'start')
+    const started = sinon.spy(OneShotReservations.prototype, 'holding')
     let mostRunning = 0
-    const succeed = sinon.stub(TransactionCall.prototype, 'succeed').callsFake(function (outcome) {
-      mostRunning = Math.max(mostRunning, started.callCount - succeed.callCount + 1)
-      succeed.wrappedMethod.call(this, outcome)
+    const encode = sinon.stub(TransactionCall.prototype, 'encode').callsFake(function (outcome) {
+      mostRunning = Math.max(mostRunning, started.callCount - encode.callCount + 1)
+      return encode.wrappedMethod.call(this, outcome)
     })
     const burst = Array.from({ length: 300 }, (_, at) => {
       const then = [...keysOfShards(cluster, `order:${at}`).values()].map((key) => {
@@ -23,7 +23,7 @@ describe('a burst of cross-shard one-shot transactions', () => {
       return client.ask({ transact: { header: client.header(), then } })
     })
     await cluster.waitFor(Promise.all(burst))
-    assert.deepEqual([succeed.callCount, mostRunning], [300, 128])
+    assert.deepEqual([encode.callCount, mostRunning], [300, 128])
     cluster.assertHealthy()
   })
 })

@@ -10,8 +10,8 @@ import {
   type Attempt,
   type ReplicaTimes,
   type Route,
-} from '../../base/request-timing.ts'
-import type { wire } from '../../net/wire/protobuf.ts'
+} from '../../../base/request-timing.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
 
 type Span = wire.Span.$Properties
 
