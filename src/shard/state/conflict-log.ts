@@ -43,6 +43,8 @@ interface Place {
   isExamined: boolean
 }
 
+export type ListedConflict = ConflictPosition & Pick<Place, 'endsAt'>
+
 /** A key that has records. */
 interface LoggedKey extends KeyRef {
   records: number
@@ -110,10 +112,10 @@ export class ConflictLog {
     return this.places.slice(this.first)
   }
 
-  /** The keys and times of the last `count` records, newest first. */
-  latest(count: number): ConflictPosition[] {
+  /** The last `count` records without their contents, newest first. */
+  latest(count: number): ListedConflict[] {
     const places = this.places.slice(Math.max(this.first, this.places.length - count))
-    return places.reverse().map(({ key }) => decodeConflictKey(key))
+    return places.reverse().map(({ key, endsAt }) => ({ ...decodeConflictKey(key), endsAt }))
   }
 
   /** Appends a record. Records must be added in key order. */

@@ -4,7 +4,8 @@ import { RELEASE } from '../../../src/base/release.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
 import { servedWithRulesOf } from '../rig/releases.ts'
-import { RigCluster } from '../rig/rig-cluster.ts'
+import { RigAdmin } from '../rig/rig-admin.ts'
+import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 import { splitShard } from '../rig/split-shard.ts'
 
@@ -145,6 +146,57 @@ describe('a record in the conflict log', () => {
     for (const { node } of cluster.running)
       for (const { machine } of node.store.replicas())
         assert([...machine.conflictsDue.values()].every((due) => due === Infinity))
+  })
+
+  /** The number of records of each key in the cluster's list of conflicts. */
+  async function listed(): Promise<Record<string, number>> {
+    const { keys } = await run(new RigAdmin(cluster).call('ListConflicts', { limit: 100 }))
+    return Object.fromEntries(
+      keys.map(({ key, count }) => [Buffer.from(key!.key!).toString(), count!]),
+    )
+  }
+
+  for (const restarts of [false, true]) {
+    it(`is listed for as long as its key shows it${restarts ? ', with no head in memory' : ''}`, async () => {
+      await start()
+      const keys = ['absent', 'brief', 'deleted', 'recreated', 'lives', 'twice']
+      for (const key of ['deleted', 'recreated', 'lives']) await run(kv.put(key, 'first'))
+      for (const key of keys) {
+        const ttl = key === 'brief' ? { ttlMs: 100 } : {}
+        await sdk.conflictsOf(kv.put(key, 'x', { context: Buffer.from('damaged'), ...ttl }))
+      }
+      await run(kv.put('brief', 'lives on'))
+      await run(kv.delete('deleted'))
+      await run(kv.delete('recreated'))
+      await run(kv.put('recreated', 'new'))
+      const ended = cluster.time.nowMs + RETENTION_MS + 200
+      assert.deepEqual(await listed(), Object.fromEntries(keys.map((key) => [key, 1])))
+      await reject('other', 'x')
+      await cluster.time.pass(1000)
+      await reject('twice', 'y')
+      if (restarts) for (const id of [1, 2, 3]) await cluster.install(id, RELEASE)
+      assert(cluster.time.nowMs < ended)
+      await cluster.time.pass(ended - cluster.time.nowMs)
+
+      const expected = { lives: 1, twice: 1 }
+      assert.deepEqual(await listed(), expected)
+      for (const key of keys) assert.equal(await logged(key), expected[key] ?? 0, key)
+    })
+  }
+
+  it('of a live key is listed behind any number of shards whose records have ended', async () => {
+    await start()
+    const [live, ...others] = keysOfShards(cluster).values()
+    await run(kv.put(live!, 'first'))
+    for (const key of [live!, ...others]) await reject(key, 'x')
+    await cluster.time.pass(RETENTION_MS + 200)
+    const names: string[] = []
+    for (const { node } of cluster.running) {
+      const { conflicts } = await run(node.diagnostics.inspect({ conflicts: { limit: 1 } }))
+      names.push(...conflicts!.keys!.map(({ key }) => Buffer.from(key!.key!).toString()))
+    }
+    assert(others.length > 0)
+    assert.deepEqual(names, [live])
   })
 
   it('that has outlived the retention ends on both sides of a later split', async () => {

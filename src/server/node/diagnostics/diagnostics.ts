@@ -1,7 +1,7 @@
 /**
  * The diagnostics subsystem. It responds to `Internal.Inspect` with this node's part of a
- * diagnostics call, from memory. The node that serves the Admin call merges the parts, and hides
- * the keys that its caller may not read.
+ * diagnostics call, mostly from memory. The node that serves the Admin call merges the parts, and
+ * hides the keys that its caller may not read.
  */
 import { shardId } from '../../../base/ids.ts'
 import { resultOfSliced, runSliced, type Sliced } from '../../../base/sliced.ts'
@@ -14,12 +14,13 @@ import type { NodeContext } from '../../common/context/node-context.ts'
 import type { StalledWatch } from '../../gateway/watch/stalled-watches.ts'
 import type { Peers } from '../../common/peers/peers.ts'
 import type { Store } from '../../store/lifecycle/store.ts'
+import { conflictedKeys } from './conflicted-keys.ts'
 import { hottest } from './hot-spots.ts'
 import { LoadWindows } from './load-windows.ts'
 import { observedKey } from './observed-key.ts'
 import type { GcLag } from '../../store/maintenance/gc-worker.ts'
 import { historyPoint } from './series.ts'
-import { conflictedKeys, replicaReport } from './shard-reports.ts'
+import { replicaReport } from './shard-reports.ts'
 import { Symptoms } from './symptoms.ts'
 
 export interface DiagnosticsSources {
@@ -53,14 +54,13 @@ export class Diagnostics {
 
   /** The result is empty if this release does not know the subject. */
   async inspect(request: Inspection): Promise<InspectionResult> {
-    const { cluster } = this.context
     const { history, slow, hot, conflicts, shard, symptoms, profile } = request
     if (history) return { history: this.history(history) }
     if (slow) return { slow: { requests: this.slowRequests(slow.limit ?? 0) } }
     if (hot) return { hot: await this.finish(this.hotSpots(hot.order ?? '', hot.limit ?? 0)) }
     if (conflicts) {
-      const keys = conflictedKeys(cluster, this.sources.store.replicas(), conflicts.limit ?? 0)
-      return { conflicts: { keys: await this.finish(keys) } }
+      const keys = conflictedKeys(this.context, this.sources.store.replicas(), conflicts.limit ?? 0)
+      return { conflicts: { keys: await keys } }
     }
     if (request.loads) return { loads: await this.finish(this.shardLoads()) }
     if (shard) return { shard: this.replica(shard.shard ?? 0) }
