@@ -114,6 +114,22 @@ describe('the stored merge rules of a collection', () => {
     await conflicts(`${name}:1`)
   })
 
+  it('are sent as they are, and only to a client that names the rules it knows', async () => {
+    await run(define({ '/hours': 'position' }))
+    await propagated()
+    const key = Buffer.from(`${name}:1`)
+    const begin = (fields: object) => run(raw.ask({ begin: { rulesOf: [{ key }], ...fields } }))
+    await assert.rejects(begin({}), { code: 'INVALID_ARGUMENT', message: /SDK of 0\.17\.0/ })
+    await begin({ rulesOf: [] })
+    const { rules } = (await begin({ knownRules: ['position'] })).begin!
+    const { merge } = (await run(raw.ask({ history: { key } }))).history!
+    for (const sent of [rules![0]!.merge!, merge!])
+      assert.deepEqual(
+        sent.map(({ rule }) => rule),
+        ['position'],
+      )
+  })
+
   it("come after the write's own rules, however many it has", async () => {
     await run(define({ '/*': 'counter' }))
     const key = `${name}:1`
