@@ -11,6 +11,8 @@ export const FEATURES = {
   inclusiveRelations: 17,
   /** An offline write may store only its receipts. */
   receiptsOnlyWrites: 17,
+  /** A list gets its collection's rule `position`, under which equal changes counted once. */
+  storedListRules: 17,
 }
 
 type Feature = keyof typeof FEATURES

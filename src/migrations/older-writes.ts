@@ -26,6 +26,7 @@ export const writeRulesOf = byEvaluation(WRITE_RULES, {
   sparesUnseenWrites: { expiresUnseenWrite: never },
   keepsUnseenExpiry: { missesNewExpiry: never },
   keepsHiddenExpiry: { missesHiddenExpiry: never, mayWinOverExpiry: never },
+  ignoresRepeatedExpiry: { mayRepeatExpiry: never },
 })
 
 export const evaluateOlderWrite: OlderWriteEvaluator = (input, write, limits) => {

@@ -69,7 +69,7 @@ export interface WriteResult {
   readonly timestamp: Timestamp
   /** The new value after an increment, list edit or merge; undefined for a plain write. */
   readonly value: Value | undefined
-  /** A put without an expiry has kept one that it had not seen. */
+  /** A put has kept the stored expiry, which it had not seen, instead of its own. */
   readonly keptExpiry?: true
 }
 

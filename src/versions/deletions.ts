@@ -32,6 +32,17 @@ export function missesNewExpiry(input: WriteInput, base: AnyVersion | undefined)
   return input.incoming.expiry === 0 && base?.expiry !== input.current!.expiry
 }
 
+/**
+ * Whether a put would replace the expiry of the head with one that it may only have copied from its
+ * base, as `{ ...row, value }` does. If the base has that expiry, the put asks for no change of it.
+ */
+export function mayRepeatExpiry({ current, incoming }: WriteInput): boolean {
+  const { context, expiry, hasTtl } = incoming
+  if (expiry === 0 || hasTtl === true || current?.value === undefined) return false
+  const hasReadValue = typeof context !== 'string' && context.timestamp > 0 && !context.isAbsent
+  return hasReadValue && expiry !== current.expiry
+}
+
 /** Whether a put sets no expiry, and its context says that its writer was shown none. */
 export function missesHiddenExpiry({ context, expiry }: IncomingWrite): boolean {
   return typeof context !== 'string' && context.hidesExpiry === true && expiry === 0
@@ -74,7 +85,8 @@ export function mayHaveExpired(input: WriteInput, base: AnyVersion): boolean {
 export function missesExpiry(input: WriteInput, context: Context): boolean {
   const { current: head } = input
   if (input.policy === 'lww' || input.incoming.ifAbsent || head === undefined) return false
-  if (head.value !== undefined || head.expiry === 0) return false
+  // A tombstone that only repeats an expiry has a clock of its own, which the comparison sees.
+  if (head.value !== undefined || head.expiry === 0 || head.emptySince !== undefined) return false
   return context.isAbsent !== true || context.timestamp !== head.timestamp
 }
 

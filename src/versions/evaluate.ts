@@ -106,8 +106,8 @@ export function findMissed(
   const needsAncestor = !follows && comparison.kind === 'missed' && comparison.needsAncestor
   const head = input.current!
   // With `lww` the higher dot wins regardless of the base. All other policies need the base, at
-  // least for the explanation. The base also shows whether the writer has read the head's expiry.
-  const usesBase = policy !== 'lww' || rules.mayWinOverExpiry(input)
+  // least for the explanation. The base also shows which expiry the writer has read.
+  const usesBase = policy !== 'lww' || rules.mayWinOverExpiry(input) || rules.mayRepeatExpiry(input)
   const needsBase = needsAncestor || (usesBase && !incoming.ifAbsent)
   const base = needsBase ? baseOf(input, context, head) : 'gone'
   if (base === 'unfetched') return { kind: 'need-base', timestamp: context.timestamp }
@@ -198,9 +198,14 @@ export function resultOf(
   if (resolution.kind === 'lost')
     return resolved(input, missed, 'LOST', keptVersion(input, missed.head))
   if (rules.expiresUnseenWrite(input, missed.head)) return conflict(input, missed, 'INCOMPATIBLE')
-  const keeps =
-    (resolution.kind === 'merged' || rules.mayWinOverExpiry(input)) &&
-    (rules.missesNewExpiry(input, missed.base) || rules.missesHiddenExpiry(input.incoming))
+  const mayRepeat = rules.mayRepeatExpiry(input)
+  // Equal strings merge without a base, but only the base tells whether the put changes the expiry.
+  if (mayRepeat && resolution.kind === 'merged' && missed.base === undefined)
+    return conflict(input, missed, 'BASE_GONE')
+  const keeps = mayRepeat
+    ? missed.base?.expiry === input.incoming.expiry
+    : (resolution.kind === 'merged' || rules.mayWinOverExpiry(input)) &&
+      (rules.missesNewExpiry(input, missed.base) || rules.missesHiddenExpiry(input.incoming))
   const write = keeps ? keepingExpiry(input) : input
   return resolution.kind === 'merged'
     ? resolved(input, missed, 'MERGED', mergedVersion(write, resolution.value))

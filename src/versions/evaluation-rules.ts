@@ -89,6 +89,12 @@ const INTRODUCED_IN = {
   keepsHiddenExpiry: 12,
   /** The sides of a conflict have their expiries. */
   explainsExpiries: 12,
+  /** An online put that repeats the expiry of its base keeps that of the head. */
+  ignoresRepeatedExpiry: 13,
+  /** The rule `position` merges a list as an array. Before: equal changes count once. */
+  mergesListsAsArrays: 13,
+  /** A write that loses to an expired value leaves it expired. Before: deleted. */
+  keepsExpiredWinner: 13,
 }
 
 export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_IN]: boolean }

@@ -53,11 +53,11 @@ export function blindVersion(
 
 /**
  * The head's value with the losing write's dot added to its clock, so that neither side hits this
- * conflict again.
+ * conflict again. An expired head leaves a tombstone with its expiry, unlike a deletion.
  */
 export function keptVersion(input: WriteInput, head: AnyVersion): Version {
   const { dot, author, value } = whole(head)
-  const expiry = value === undefined ? NEVER : head.expiry
+  const expiry = value === undefined && !input.evaluation.keepsExpiredWinner ? NEVER : head.expiry
   const clock = clockWithEdit(input)
   const version = { timestamp: input.writeTimestamp, clock, dot, author, expiry, value }
   return withEdit(input, version, false)

@@ -25,9 +25,9 @@ export function withRecordEnd(input: WriteInput, result: Evaluation): Evaluation
 function dated(input: WriteInput, explanation: ConflictExplanation): ConflictExplanation {
   const { base, current, incoming, baseSupersededAt, writeTimestamp } = input
   const isDeleted = current?.value === undefined
-  const ends: (number | undefined)[] = [
-    current?.expiry || (isDeleted ? current?.timestamp : undefined),
-  ]
+  // A tombstone that removed nothing may repeat an expiry, but has no value that it ends.
+  const expiry = current?.emptySince === undefined ? current?.expiry : 0
+  const ends: (number | undefined)[] = [expiry || (isDeleted ? current?.timestamp : undefined)]
   if (incoming.expiry !== 0) ends.push(Math.max(incoming.expiry, writeTimestamp))
   if (typeof base !== 'string' && base.value !== undefined) {
     ends.push(base.expiry)

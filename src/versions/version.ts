@@ -54,7 +54,7 @@ export interface Version {
   readonly author: string
   /**
    * Absolute expiry in hybrid time; 0 = never. From then on the version is a tombstone with the
-   * same timestamp.
+   * same timestamp. A tombstone has one only if it stands for an expired value (`keptVersion`).
    */
   readonly expiry: Timestamp
   /** `undefined` = tombstone. */

@@ -13,6 +13,8 @@ export interface IncomingWrite {
   readonly value: Value | undefined
   /** Absolute expiry, 0 = never. */
   readonly expiry: Timestamp
+  /** The expiry is the end of a TTL, which starts with this write. */
+  readonly hasTtl?: boolean
   /** The write keeps the expiry of the head's value; `expiry` is the one that the writer read. */
   readonly keepExpiry?: boolean
   /** `none` = the command has no context; `invalid` = its bytes are not a context of this key. */

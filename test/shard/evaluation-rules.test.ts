@@ -262,6 +262,14 @@ const ROWS: Record<Rule, Row> = {
   ],
   keepsHiddenExpiry: [12, 0, LATER, expiryAfterHidingIt],
   explainsExpiries: [12, undefined, LATER, expiryInConflict],
+  ignoresRepeatedExpiry: [13, SOON, 0, expiryAfterCopyingIt],
+  mergesListsAsArrays: [
+    13,
+    '[9,5]',
+    'OVERLAPPING_EDITS',
+    (s) => s.merge(list(10, 5), list(9, 5), list(9, 5), rules(['', 'position'])),
+  ],
+  keepsExpiredWinner: [13, 0, SOON, expiryAfterLosingToIt],
 }
 
 /** The child gets all of the heads, and by the first share none of the history. */
@@ -405,6 +413,23 @@ function expiryInConflict(s: Story): number | undefined {
   return reply.rejection.conflicts[0]!.conflict.theirs!.expiry
 }
 
+function expiryAfterCopyingIt(s: Story): number {
+  const context = s.store(letters('a'), { expiry: SOON })
+  s.store(letters('ab'))
+  s.late(letters('ca'), { context, expiry: SOON })
+  return s.head().expiry
+}
+
+function expiryAfterLosingToIt(s: Story): number {
+  const context = s.store(int(1))
+  const ownDots = s.dots()
+  s.pass(1_000)
+  s.store(int(2), { expiry: SOON })
+  s.pass(2 * SECOND)
+  assert.equal(s.late(int(3), { context, ownDots, policy: 'lww' }), 'LOST')
+  return s.head().expiry
+}
+
 let lastSpareVersion = 1000
 
 /** A spare evaluation version that has the rules of `version`, except for one. */
@@ -427,6 +452,17 @@ describe('the evaluation rules', () => {
       assert.notDeepEqual(under(flipped(since, rule)), after, 'without the rule')
     })
   }
+})
+
+describe('a merged put with a TTL', () => {
+  it('sets it, even if it ends with the expiry of its base', () => {
+    const s = new Story(EVALUATION_VERSION)
+    const end = timestamp(Number.MAX_SAFE_INTEGER)
+    const context = s.store(letters('a'), { expiry: end })
+    s.store(letters('ab'))
+    assert.equal(s.late(letters('ca'), { context, ttlMicros: end }), '[c,a,b]')
+    assert.equal(s.head().expiry, end)
+  })
 })
 
 describe('a put that has missed a re-creation by a two-phase commit', () => {

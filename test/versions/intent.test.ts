@@ -7,6 +7,7 @@ import { SeededRandom, type Random } from '../../src/base/random.ts'
 import { NEWEST_RULES, rulesOf, type EvaluationRules } from '../../src/versions/evaluation-rules.ts'
 import { parseRules } from '../../src/versions/json/rules.ts'
 import { mergeValues } from '../../src/versions/merge.ts'
+import { LIST } from '../../src/versions/types/list.ts'
 import type { Value } from '../../src/versions/value.ts'
 import {
   assigning,
@@ -336,6 +337,59 @@ describe('a merge of realistic edits', () => {
     const [, { merged, refused, wrong }] = compared(form, sheet, inPlace)
     assert.deepEqual([refused, wrong], [[], []])
     assert.ok(merged > PAIRS / 2)
+  })
+
+  it('merges a list under the rule position as it merges an array', () => {
+    const paths = parseRules([['', 'position']])
+    const outcome = (values: readonly (Value | undefined)[], settings: object) => {
+      const rules = { text: false, mineIsHigher: true, mergesCreations: true, paths, ...settings }
+      const given = { ...rules, valueByteLimit: Infinity, evaluation: NEWEST_RULES }
+      const result = mergeValues(values[0], values[1], values[2], given)
+      if (result.kind === 'rejected') return result.reason
+      const value = result.value!
+      return value.type === 'json' ? dataIn(value) : value.value.map(plainElement)
+    }
+    const plainElement = ({ value }) => (typeof value === 'bigint' ? Number(value) : value)
+    const lists = [...upTo([9, 10, 'a'], 2), ['1\n2\n3'], ['x\n2\n3'], ['1\n2\ny'], ['z\n2\n3']]
+    const kinds = new Set<string>()
+    for (const settings of [
+      {},
+      { text: true },
+      { mineWinsFields: true },
+      { text: true, mineWinsFields: true },
+    ])
+      for (const [base, [theirs, mine]] of pairs([undefined, ...lists], allPairs(lists))) {
+        const sides = [base, theirs, mine]
+        const expected = outcome(
+          sides.map((side) => side && doc(side)),
+          settings,
+        )
+        const actual = outcome(
+          sides.map((side) => side && list(...side)),
+          settings,
+        )
+        assert.deepEqual(actual, expected, JSON.stringify({ sides, settings }))
+        kinds.add(typeof actual)
+      }
+    assert.equal(kinds.size, 2)
+  })
+
+  it('merges long lists by position, and names the element that both sides changed', () => {
+    const base = Array.from({ length: 5000 }, () => 10)
+    const sell = (...sold: number[]) =>
+      LIST.withOwnBytes(list(...base.map((n, at) => (sold.includes(at) ? 9 : n))))
+    const rules = { '': 'position' }
+    assert.deepEqual(merge([sell(), sell(7), sell(4000)], { rules })!.value, sell(7, 4000).value)
+    const paths = parseRules(Object.entries(rules))
+    const settings = { text: false, mineIsHigher: true, valueByteLimit: Infinity, paths }
+    assert.deepEqual(
+      mergeValues(sell(), sell(7), sell(7), { ...settings, evaluation: NEWEST_RULES }),
+      {
+        kind: 'rejected',
+        reason: 'OVERLAPPING_EDITS',
+        detail: { kind: 'overlap', start: 7, end: 8 },
+      },
+    )
   })
 
   const SKUS = ['tea', 'jam', 'oats', 'milk', 'figs']

@@ -180,6 +180,7 @@ export function evaluateCompared(
   const incoming = {
     value,
     expiry,
+    hasTtl: isPut && write.ttlMicros !== undefined,
     keepExpiry,
     context: contextOf(write, evaluation),
     actor: author,
@@ -258,7 +259,7 @@ function recorded(
       if (
         outcome !== 'APPLIED' ||
         incoming.keepExpiry === true ||
-        hasKeptExpiry(write, outcome, version.expiry) ||
+        hasKeptExpiry(write, outcome, version, evaluation) ||
         (policy !== 'lww' && evaluation.respectsDeletions)
       )
         builtOnExpiry = lesserExpiry(builtOnExpiry, liveExpiry(current))

@@ -1,20 +1,24 @@
 import type { Timestamp } from '../../base/ids.ts'
 import { peekContext, withHiddenExpiry } from '../../versions/context.ts'
-import type { WriteOutcome } from '../../versions/version.ts'
+import { NEWEST_RULES } from '../../versions/evaluation-rules.ts'
+import type { Version, WriteOutcome } from '../../versions/version.ts'
 import type { WriteOperation } from '../messages/command.ts'
 
 /**
- * Whether a write is a put that took effect and asked for no expiry, but whose result has
- * one. A gateway cannot derive that, because it depends on what the writer had read.
+ * Whether a write is a put that took effect, and has kept the stored expiry instead of the one that
+ * it gave. A gateway cannot derive that, because it depends on what the writer had read.
+ * @param stored the result of the write
  */
 export function hasKeptExpiry(
   operation: WriteOperation,
   outcome: WriteOutcome,
-  storedExpiry: Timestamp,
+  stored: Pick<Version, 'value' | 'expiry'>,
+  { ignoresRepeatedExpiry } = NEWEST_RULES,
 ): boolean {
-  if (operation.op !== 'put' || storedExpiry === 0) return false
+  if (operation.op !== 'put' || stored.value === undefined) return false
   const { expiry, ttlMicros, keepExpiry, context } = operation
-  if (expiry !== 0 || ttlMicros !== undefined || keepExpiry === true) return false
+  if (expiry === stored.expiry || ttlMicros !== undefined || keepExpiry === true) return false
+  if (expiry !== 0 && !ignoresRepeatedExpiry) return false
   return outcome === 'APPLIED' ? peekContext(context)?.hidesExpiry === true : outcome !== 'LOST'
 }
 

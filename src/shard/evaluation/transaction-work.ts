@@ -321,7 +321,7 @@ export class TransactionWork {
         const { version, outcome, storeDot } = evaluated
         const before = this.tentative.get(entry)
         const movingExpiry = before?.relativeExpiry === true ? before.version.expiry : undefined
-        const keptExpiry = hasKeptExpiry(operation, outcome, version.expiry)
+        const keptExpiry = hasKeptExpiry(operation, outcome, version, context.evaluation)
         const relativeExpiry =
           operation.op === 'put' &&
           operation.keepExpiry !== true &&

@@ -14,7 +14,8 @@ import type { ListEdit } from '../edit.ts'
 import { numberElements } from '../packed-elements.ts'
 import type { EncodedEdit } from '../encoded-edit.ts'
 import { mergeLists, mergeSequences } from '../merge-list.ts'
-import { merged, unmergeable, type MergeResult } from '../merge-result.ts'
+import { mergePositions } from '../merge-positions.ts'
+import { merged } from '../merge-result.ts'
 import { NumberedSides } from '../numbered-sides.ts'
 import { WORK_STEPS_MAX } from '../sequence-diff.ts'
 import type { ListValue, Scalar } from '../value.ts'
@@ -106,9 +107,10 @@ export const LIST: Type<ListValue> = {
   emptyBase() {
     return { type: 'list', value: [] }
   },
-  merge(base, theirs, mine, { mineIsHigher, evaluation, relative, paths }) {
+  merge(base, theirs, mine, rules) {
+    const { mineIsHigher, evaluation, relative, paths } = rules
     if (paths?.find(({ path }) => path.length === 0)?.kind === 'position')
-      return mergeByPosition(base.value, theirs.value, mine.value)
+      return mergePositions(base.value, theirs.value, mine.value, rules)
     const lists = [base, theirs, mine]
     if (lists.every((list) => listLength(list) <= ARRAY_ELEMENTS_MAX && !heldChunks(list))) {
       return mergeLists(base.value, theirs.value, mine.value, mineIsHigher, evaluation, relative)
@@ -261,22 +263,4 @@ function editedArray(
 
 function describeElement(element: Scalar, maxBytes: number): string {
   return typeOfScalar(element).describe(element, maxBytes, true)
-}
-
-/** The rule `position`: an index gets the element that one side changed, or that both chose. */
-function mergeByPosition(
-  base: readonly Scalar[],
-  theirs: readonly Scalar[],
-  mine: readonly Scalar[],
-): MergeResult {
-  if (theirs.length !== base.length || mine.length !== base.length)
-    return unmergeable('INCOMPATIBLE')
-  const value: Scalar[] = []
-  for (const [at, was] of base.entries()) {
-    const [their, my] = [theirs[at]!, mine[at]!]
-    if (scalarsEqual(my, was)) value.push(their)
-    else if (scalarsEqual(their, was) || scalarsEqual(their, my)) value.push(my)
-    else return unmergeable('INCOMPATIBLE')
-  }
-  return merged({ type: 'list', value })
 }

@@ -202,12 +202,12 @@ describe('at the newest cluster version', () => {
     }
   })
 
-  it('a put that repeats a passed expiry under lww conflicts, also across shards', async () => {
+  it('a put that sets a passed expiry under lww conflicts, also across shards', async () => {
     await run(home.put(key, ['bread'], { ttlMs }))
     const { context, expiry } = (await run(phone.get(key)))!
     await run(home.put(key, ['bread'], LONG))
     await cluster.time.pass(ttlMs)
-    const options = { context, expiry, onConflict: 'lww' } as const
+    const options = { context, expiry: expiry - 1, onConflict: 'lww' } as const
     assert.equal(await outcomeOf(phone.put(key, ['milk'], options)), 'INCOMPATIBLE')
     const readBack = phone.transact((tx) => {
       for (let at = 0; at < 6; at++) tx.put(`other-${at}`, 0n)

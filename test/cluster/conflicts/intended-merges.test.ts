@@ -8,8 +8,9 @@ import { RigSdk } from '../rig/rig-sdk.ts'
 
 const ttlMs = 3_600_000
 const AS_COUNTER = { '': 'counter' } as const
+const BY_POSITION = { '': 'position' } as const
 
-type Value = bigint | string | Record<string, unknown>
+type Value = bigint | string | number[] | Record<string, unknown>
 
 describe('a merged put', () => {
   let cluster: RigCluster
@@ -177,6 +178,55 @@ describe('a merged put', () => {
         assert.equal(await wins(context), expiry)
       })
 
+      for (const onConflict of ['auto', 'lww'] as const) {
+        it(`changes no expiry by repeating that of its base under ${onConflict}, ${path}`, async () => {
+          const key = keys[0]!
+          const expiry = 1_800_000_000_000_000
+          const [shorter, longer, own] = [expiry - 1000, expiry + 1000, expiry + 5]
+          for (const stored of [0, shorter, expiry, longer]) {
+            for (const given of [expiry, own]) {
+              const expected = given === expiry ? stored : own
+              const context = await stale(key, { a: 0 }, { a: 1 }, [{ expiry }, { expiry: stored }])
+              const options = { context, onConflict, expiry: given }
+              assert.equal(await run(put(key, { a: 0, b: 1 }, options)), expected)
+              const entry = await entryOf(key)
+              const value = { a: onConflict === 'auto' ? 1 : 0, b: 1 }
+              assert.deepEqual([entry.value, entry.expiry], [value, expected])
+            }
+          }
+        })
+
+        it(`keeps a renewed value if it repeats a passed expiry under ${onConflict}, ${path}`, async () => {
+          const key = keys[0]!
+          for (const renewal of [{}, { ttlMs }]) {
+            await run(kv.put(key, { a: 0 }, { ttlMs: 5_000 }))
+            const { context, expiry } = await entryOf(key)
+            await run(kv.put(key, { a: 0, paid: true }, renewal))
+            const renewed = (await entryOf(key)).expiry
+            await cluster.time.pass(6_000)
+            assert.equal(await run(put(key, { a: 1 }, { context, expiry, onConflict })), renewed)
+            const entry = await entryOf(key)
+            const value = onConflict === 'auto' ? { a: 1, paid: true } : { a: 1 }
+            assert.deepEqual([entry.value, entry.expiry], [value, renewed])
+          }
+        })
+      }
+
+      it(`merges a list by position, and never counts two changes once, ${path}`, async () => {
+        await run(kv.defineCollection('stock', { prefix: 'stock:', merge: BY_POSITION }))
+        for (const [key, rules] of [
+          [keys[0]!, { merge: BY_POSITION }],
+          ['stock:shirt', {}],
+        ] as const) {
+          const options = { context: await stale(key, [8, 8, 8], [7, 8, 8]), ...rules }
+          await assert.rejects(run(put(key, [7, 8, 8], options)), { code: 'CONFLICT' })
+          // Without the rule, this would be an appended element.
+          await assert.rejects(run(put(key, [8, 8, 8, 1], options)), { code: 'CONFLICT' })
+          await run(put(key, [8, 7, 8], options))
+          assert.deepEqual((await entryOf(key)).value, [7n, 7n, 8n])
+        }
+      })
+
       it(`merges arrays by position under the rule of its write, ${path}`, async () => {
         const key = keys[0]!
         const merge = { '/hours': 'position' } as const
@@ -247,6 +297,29 @@ describe('a merged put', () => {
       assert.equal(expiry - timestamp, ttlMs * 1000)
     })
 
+    it('leaves a paid account without a TTL if a job writes its old row back', async () => {
+      await run(kv.put('account:ada', { plan: 'trial' }, { ttlMs }))
+      const rows = await run(Array.fromAsync(kv.scan({ prefix: 'account:' })))
+      await run(kv.put('account:ada', { plan: 'paid' }))
+      await run(kv.batchPut(rows.map((row) => ({ ...row, value: { plan: 'trial', seen: true } }))))
+      const { value, expiry } = await entryOf('account:ada')
+      assert.deepEqual([value, expiry], [{ plan: 'paid', seen: true }, 0])
+    })
+
+    it('keeps a TTL from its own transaction in place of a repeated expiry', async () => {
+      const key = keys[0]!
+      await run(kv.put(key, { a: 0 }, { ttlMs: 2 * ttlMs }))
+      const { context, expiry: read } = await entryOf(key)
+      const then = [
+        { op: 'put', key, value: { a: 1 }, ttlMs },
+        { op: 'put', key, value: { a: 0, b: 1 }, context, expiry: read },
+        { op: 'increment', key: keys[1]!, by: 1 },
+      ] as const
+      await run(kv.transactOnce({ then }))
+      const { expiry, timestamp } = await entryOf(key)
+      assert.equal(expiry - timestamp, ttlMs * 1000)
+    })
+
     it('is no increment if it repeats an expiry that has passed', async () => {
       const context = await stale('late', 10n, 11n, [{ ttlMs: 1000 }, { ttlMs }])
       const { expiry } = (await run(kv.history('late'))).versions[1]!
@@ -270,6 +343,41 @@ describe('a merged put', () => {
       await run(kv.put('poll:1', { votes: 1, at: 2 }, { context, merge: { '/*': 'lww' } }))
       assert.deepEqual((await entryOf('poll:1')).value, { votes: 2, at: 2 })
     })
+  })
+
+  it('of an equal string is a conflict if it may repeat the expiry of a collected base', async () => {
+    await start()
+    const administer = (command) => run(cluster.node(1).node.membership.placement.propose(command))
+    await administer({ kind: 'set-settings', changes: { transactionLifetimeMs: 1_000 } })
+    await administer({ kind: 'alter-keyspace', name: 'default', id: 0, retentionMs: 10_000 })
+    await run(kv.put('plan', 'trial', { ttlMs }))
+    const { context, expiry } = await entryOf('plan')
+    await run(kv.put('plan', 'paid'))
+    await cluster.time.pass(30_000)
+    const late = kv.put('plan', 'paid', { context, expiry })
+    const [conflict] = await new RigSdk(cluster).conflictsOf(late)
+    assert.equal(conflict!.reason, 'BASE_GONE')
+    assert.equal((await run(kv.put('plan', 'paid', { context, ttlMs: 9_000 }))).outcome, 'MERGED')
+    await run(kv.put('plan', 'last', { context, expiry, onConflict: 'lww' }))
+    assert.equal((await entryOf('plan')).expiry, expiry)
+  })
+
+  it('commits the expiry that its transaction has read back at cluster version 16', async () => {
+    await start(16)
+    const expiry = 1_800_000_000_000_000
+    for (const onConflict of ['auto', 'lww'] as const) {
+      const context = await stale('account', { a: 0 }, { a: 1 }, [{ expiry }])
+      const put = PATHS['read back in a transaction']!
+      const read = await run(put('account', { a: 0, b: 1 }, { context, expiry, onConflict }))
+      assert.deepEqual([read, (await entryOf('account')).expiry], [0, 0])
+    }
+  })
+
+  it("of a list does not get its collection's rule position at cluster version 16", async () => {
+    await start(16)
+    await run(kv.defineCollection('stock', { prefix: 'stock:', merge: BY_POSITION }))
+    const context = await stale('stock:shirt', [10, 5], [9, 5])
+    await assert.rejects(run(kv.put('stock:shirt', [9, 5], { context })), { code: 'CONFLICT' })
   })
 
   it('replaces an unseen expiry under lww in entries of cluster version 15', async () => {

@@ -67,11 +67,7 @@ describe('an offline conflict', () => {
       [0, 8, 8],
       [0, 8, 0],
     ],
-    [
-      [8, 4, 8],
-      [8, 4, 1],
-      [8, 4, 1],
-    ],
+    [[8, 4, 8], [8, 4, 1], undefined],
     [[8, 4, 8], [8, 5, 8], undefined],
     [[8, 8], [0, 8, 8], undefined],
   ] as const) {

@@ -79,9 +79,12 @@ export async function resultFromHistory(
   const stored = history?.versions[0]
   if (stored?.timestamp !== at || stored.clock === undefined) return undefined
   const { value, author, expiry, clock } = stored
-  if (value === undefined && expiry !== 0) return undefined
+  const hasExpired = value === undefined && expiry !== 0
+  // History has no value for a version that has expired since.
+  if (hasExpired && expiry > at) return undefined
   const clocks = { clock: clock.counters, clockDropped: clock.dropped }
-  return { timestamp: at, value, author, truncated: false, ...clocks }
+  const expired = hasExpired ? { expiredAt: expiry } : undefined
+  return { timestamp: at, value, author, truncated: false, ...clocks, ...expired }
 }
 
 /**

@@ -186,7 +186,8 @@ export interface PutOptions extends OverwriteOptions {
   readonly ttlMs?: DurationInput | undefined
   /**
    * Absolute expiry time: a date, or microseconds since 1970. A number that is evidently in
-   * seconds or milliseconds is rejected. Cannot be combined with `ttlMs`. Default: never.
+   * seconds or milliseconds is rejected. Cannot be combined with `ttlMs`. With a `context`, the
+   * expiry that was read asks for no change of the stored one. Default: never.
    */
   readonly expiry?: number | DateInput | undefined
   /**

@@ -255,8 +255,11 @@ export class Overlay {
       const guard = { ...target, context: head.context, onConflict: encodePolicy('abort') }
       return head.context.length > 0 ? [{ delete: guard }] : []
     }
-    if (evaluation.kind !== 'write' || evaluation.outcome !== 'MERGED') return []
+    if (evaluation.kind !== 'write') return []
     const { value, expiry } = evaluation.version
+    // The base also decides whether a put that wins under `lww` keeps the stored expiry.
+    const keptExpiry = evaluation.outcome === 'WON' && value && expiry !== (request.expiry ?? 0)
+    if (evaluation.outcome !== 'MERGED' && !keptExpiry) return []
     if (value === undefined) return [{ delete: target }]
     const ttl = request.ttlMicros ? { ttlMicros: request.ttlMicros } : {}
     const encoded = encodeValue(untypedValue(value), this.name.key)
@@ -268,6 +271,7 @@ export class Overlay {
     return {
       value: valueOf(request.value),
       expiry: timestamp(request.expiry ?? 0),
+      hasTtl: Boolean(request.ttlMicros),
       context: context ? (peekContext(context) ?? 'invalid') : 'none',
       actor: this.actor,
       ifAbsent: request.ifAbsent === true,

@@ -120,6 +120,7 @@ function diffOf(sides: readonly (ConflictSide | undefined)[]): api.DiffBlock[] {
 
 function resultOf(merged: ConflictSide): api.ShownValue {
   const shown = shownValue(displayedValue(merged), MERGED_LENGTH)
+  if (merged.expiredAt !== undefined) return { ...shown, type: 'expired' }
   return { ...shown, isCut: shown.isCut || merged.preview !== undefined }
 }
 

@@ -106,7 +106,7 @@ function VersionRow({ row, of }: { readonly row: HistoryRow; readonly of: KeyRef
         <td title={`Version ${timestamp}`}>{exactTime(timestamp)}</td>
         <td class="author">{author || UNKNOWN}</td>
         <td class="fill">
-          {value.type === 'deleted' ? (
+          {value.type === 'deleted' || (value.type === 'expired' && expiry <= timestamp) ? (
             <Preview value={value} />
           ) : (
             <button

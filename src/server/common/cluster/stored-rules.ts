@@ -5,6 +5,7 @@
  * A change of the rules is fenced like a rename, so a shard refuses a gateway that has missed it.
  * That gateway attaches the rules again once its map is current.
  */
+import { hasFeature, type Versioned } from '../../../base/features.ts'
 import { collectionOfKey, type Collection } from '../../../model/collections.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import { isBlind } from '../../../shard/evaluation/operations.ts'
@@ -19,8 +20,15 @@ const parsed = new WeakMap<Collection, readonly PathRule[]>()
  * The put with the stored rules after its own, which take precedence for the same path.
  * @param collections those of the put's keyspace
  */
-export function withStoredRules(put: Put, collections: readonly Collection[]): Put {
-  if ((put.value.type !== 'json' && put.value.type !== 'int') || isBlind(put)) return put
+export function withStoredRules(
+  put: Put,
+  collections: readonly Collection[],
+  view: Versioned,
+): Put {
+  const { type } = put.value
+  const hasRules =
+    type === 'list' ? hasFeature(view, 'storedListRules') : type === 'json' || type === 'int'
+  if (!hasRules || isBlind(put)) return put
   const collection = collectionOfKey(collections, put.key)
   if (collection === undefined || collection.merge.length === 0) return put
   const stored = rulesOf(collection)
@@ -43,7 +51,7 @@ export function withCurrentRules(command: Command, view: ClusterView): Command {
   const renewed = <Operation extends TransactOperation>(operation: Operation): Operation => {
     if (operation.op !== 'put') return operation
     const collections = view.keyspace(operation.keyspace)?.collections ?? []
-    return withStoredRules(withoutStoredRules<Put>(operation), collections) as Operation
+    return withStoredRules(withoutStoredRules<Put>(operation), collections, view) as Operation
   }
   if (command.kind === 'write') return { ...command, write: renewed(command.write) }
   if (command.kind === 'prepare') return { ...command, writes: command.writes.map(renewed) }

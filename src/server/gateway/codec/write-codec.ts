@@ -55,7 +55,7 @@ export function decodePut(
   }
   if (request.offline) put = withOffline(context, put, request.offline)
   if (request.merge?.length) put = { ...put, mergeRules: decodeRules(value, request.merge) }
-  if (collections !== undefined) put = withStoredRules(put, collections)
+  if (collections !== undefined) put = withStoredRules(put, collections, context.view)
   if (request.editTimes) put = { ...put, editTimes: decodeEditTimes(put, request.editTimes) }
   if ((request.examinedAt || request.keepExpiry) && !put.offline)
     throw invalid('only a write of an offline session can have examined_at or keep_expiry')

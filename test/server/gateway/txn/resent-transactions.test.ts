@@ -83,6 +83,30 @@ describe('the response to a resent transaction', () => {
     return read.get!.row!.context!
   }
 
+  for (const policy of ['CONFLICT_POLICY_AUTO', 'CONFLICT_POLICY_LWW'] as const) {
+    it(`has the expiry that a put has kept under ${policy}`, async () => {
+      const [key, other] = [...keysOfShards(cluster).values()].map((name) => Buffer.from(name))
+      const [read, stored] = [1_800_000_000_000_000, 1_900_000_000_000_000]
+      const put = (json: string, expiry: number) => ({ key: key!, value: { json }, expiry })
+      await waitFor(client.ask({ put: { ...put('{}', read), header: client.header() } }))
+      const { context } = (await waitFor(client.ask({ get: { key: key! } }))).get!.row!
+      await waitFor(client.ask({ put: { ...put('{"a":1}', stored), header: client.header() } }))
+      const onConflict = wire.ConflictPolicy[policy]
+      const then = [
+        { put: { ...put('{"b":1}', read), context: context!, onConflict } },
+        { get: { key: key! } },
+        { increment: { key: other!, by: 1n } },
+      ]
+      const header = client.header()
+      for (const resent of [false, true]) {
+        const { transact } = await waitFor(
+          client.ask({ transact: { header: { ...header, resent }, then } }),
+        )
+        assert.equal(transact!.results![1]!.row!.expiry, stored)
+      }
+    })
+  }
+
   /** The per-operation results of both responses. */
   async function twice(
     then: readonly wire.Operation.$Properties[],
