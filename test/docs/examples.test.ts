@@ -28,6 +28,8 @@ await using held = await new Lock(kv, 'l').tryAcquire({ waitMs: hour })
 const indexes = { byTime: [{ path: '/at', type: 'time' }] } as const
 const events = await kv.defineCollection<{ at: Temporal.Instant }, typeof indexes>('e', { prefix: 'e', indexes })
 await events.query('byTime', { gte: now })
+const byStart = { byStart: ['/start'] } as const
+await (await kv.collection<{ start: Date }, typeof byStart>('s')).query('byStart', { equals: [now] })
 await events.patch('a', new Set([{ op: 'remove', path: '/at' } as const]))
 await kv.transact((tx) => events.get('a', { tx, signal: undefined }))
 await RingKv.connect('127.0.0.1:7401') // error

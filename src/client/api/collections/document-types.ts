@@ -122,7 +122,9 @@ type ValueAt<T, Field> = unknown extends T
       ? ValueAt<Child<T, Step>, ''>
       : T extends undefined
         ? null
-        : T
+        : T extends Date
+          ? DateInput
+          : T
 
 /** Values for the leading fields of an index. Without a tuple of fields, they are not checked. */
 export type EqualsOf<T, Fields extends readonly unknown[]> = Fields extends readonly [

@@ -24,7 +24,10 @@ const PAGE_ROWS_DEFAULT = 1000
 /** A request of a count that fails with fewer milliseconds than this says nothing of the node. */
 const COUNT_REQUEST_MS_MIN = 1000
 
-/** The value of an indexed field. It is converted as in a document, so a `Date` is its ISO text. */
+/**
+ * The value of an indexed field. It is converted as in a document, so a `Date` is its ISO text. An
+ * instant of Temporal stands for the `Date` of that time.
+ */
 export type IndexValue = JsonData | object
 
 /**
@@ -329,12 +332,15 @@ function encodeFilter(filter: QueryFilter): wire.IndexFilter.$Properties {
   if (filter.gt !== undefined && filter.gte !== undefined) throw invalid('set gt or gte, not both')
   if (filter.lt !== undefined && filter.lte !== undefined) throw invalid('set lt or lte, not both')
   const encoded: wire.IndexFilter.$Properties = {
-    equals: Array.from(equals, (value, at) => documentText(value, () => `equals[${at}]`)),
+    equals: Array.from(equals, (value, at) => filterText(value, `equals[${at}]`)),
   }
   for (const name of ['gt', 'gte', 'lt', 'lte', 'startsWith'] as const) {
     const bound: unknown = filter[name]
-    if (bound === undefined) continue
-    encoded[name] = documentText(isDateInput(bound) ? asDateJson(bound) : bound, () => name)
+    if (bound !== undefined) encoded[name] = filterText(bound, name)
   }
   return encoded
+}
+
+function filterText(value: unknown, name: string): string {
+  return documentText(isDateInput(value) ? asDateJson(value) : value, () => name)
 }

@@ -262,6 +262,12 @@ describe('client: the objects of Temporal', () => {
       for (const time of [instant, instant.toZonedDateTimeISO('Asia/Tokyo')]) {
         const counts = ['gt', 'gte', 'lt', 'lte'].map((it) => events.count(index, { [it]: time }))
         assert.deepEqual(await run(Promise.all(counts)), [2, 3, 1, 2])
+        const equal = { equals: [time] }
+        const live = events.watchQuery(index, equal)
+        const pages = [await run(events.query(index, equal)), (await run(live.next())).value!]
+        await run(live.return())
+        for (const { rows } of pages) assert.equal(rows.map(({ id }) => id).join(), '0')
+        assert.equal(await run(events.count(index, equal)), 1)
       }
     }
   })
