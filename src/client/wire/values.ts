@@ -7,6 +7,7 @@
  * depend on the value of a number; `json(19.99)` stores it as a document (documents.ts).
  */
 import { types } from 'node:util'
+import { describeTyped } from '../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../base/errors.ts'
 import { keyText, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -85,6 +86,16 @@ export function encodeElements(given: Iterable<ScalarInput>, key: Key): WireScal
   const elements = itemsOf('the elements of a list', given)
   checkTexts(elements, key)
   return elements.map(encodeScalar)
+}
+
+/** The amount of an increment. Throws like `toInt`. */
+export function toAmount(by: bigint | number): bigint {
+  if (typeof by === 'bigint' || Number.isSafeInteger(by)) return toInt(by)
+  const isFraction = Number.isFinite(by) && !Number.isInteger(by)
+  throw invalid(
+    `the amount of an increment must be a bigint or a safe integer, not ${describeTyped(by)}` +
+      (isFraction ? ': count in a smaller unit, such as cents' : ''),
+  )
 }
 
 function encodeScalar(input: ScalarInput): WireScalar {

@@ -22,10 +22,23 @@ export function conflictRejection(rejected: readonly RejectedWrite[]): Rejection
   return { code: 'CONFLICT', message: messageOf(rejected), conflicts }
 }
 
-function messageOf(rejected: readonly RejectedWrite[]): string {
+/** What a client is told instead, if every write has required its key to be absent. */
+export function takenKeysMessage(rejected: readonly RejectedWrite[]): string | undefined {
+  if (rejected.length === 0 || rejected.some(({ conflict }) => conflict.reason !== 'EXISTS'))
+    return undefined
+  return rejected.length === 1
+    ? `key ${keysOf(rejected)} already has a value, but the write requires it to be absent`
+    : `keys ${keysOf(rejected)} already have values, but the writes require them to be absent`
+}
+
+function keysOf(rejected: readonly RejectedWrite[]): string {
   const names = rejected.slice(0, NAMED_MAX).map(({ key }) => `"${describeValue(keyText(key))}"`)
   const more = rejected.length - names.length
-  const keys = names.join(', ') + (more > 0 ? ` and ${more} more` : '')
+  return names.join(', ') + (more > 0 ? ` and ${more} more` : '')
+}
+
+function messageOf(rejected: readonly RejectedWrite[]): string {
+  const keys = keysOf(rejected)
   return rejected.length === 1
     ? `the write of key ${keys} conflicts with what is stored${fieldsOf(rejected[0]!)}`
     : `the writes of keys ${keys} conflict with what is stored`

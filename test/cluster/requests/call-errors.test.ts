@@ -17,6 +17,51 @@ describe('the error of a call', () => {
   })
   afterEach(() => cluster.assertHealthy())
 
+  it('says that a key is taken, if all rejected writes have ifAbsent', async () => {
+    const { context } = await cluster.waitFor(kv.put('other', 'old'))
+    await cluster.waitFor(kv.put('other', 'new'))
+    const create = (key: string) => ({ op: 'put', key, value: 1, ifAbsent: true }) as const
+    const stale = { op: 'put', key: 'other', value: 1, context } as const
+    const taken = 'key "name" already has a value, but the write requires it to be absent'
+    const cases: [() => Promise<unknown>, string][] = [
+      [() => kv.put('name', 1, { ifAbsent: true }), taken],
+      [() => kv.transact((tx) => tx.put('name', 1, { ifAbsent: true })), taken],
+      [() => kv.transactOnce({ then: ['free', 'name'].map(create) }), taken],
+      [
+        () => kv.transactOnce({ then: ['name', 'other'].map(create) }),
+        'keys "name", "other" already have values, but the writes require them to be absent',
+      ],
+      [
+        () => kv.transactOnce({ then: [create('name'), stale] }),
+        'the writes of keys "name", "other" conflict with what is stored',
+      ],
+    ]
+    for (const [call, message] of cases)
+      await assert.rejects(cluster.waitFor(call()), { code: 'CONFLICT', message })
+  })
+
+  it('asks for an integer, and no document, as the amount of an increment', async () => {
+    const calls: ((by: number) => unknown)[] = [
+      (by) => kv.increment('n', by),
+      (by) => kv.transact((tx) => tx.increment('n', by)),
+      (by) => kv.transactOnce({ then: [{ op: 'increment', key: 'n', by }] }),
+      (by) => kv.offlineSession().increment('n', by),
+    ]
+    const amounts = [
+      [0.5, '0.5: count in a smaller unit, such as cents'],
+      [2 ** 53, '9007199254740992'],
+      [NaN, 'NaN'],
+      ['1', '"1"'],
+    ] as const
+    for (const call of calls) {
+      for (const [by, shown] of amounts)
+        await assert.rejects(cluster.waitFor(Promise.try(call, by as number)), {
+          code: 'INVALID_ARGUMENT',
+          message: `the amount of an increment must be a bigint or a safe integer, not ${shown}`,
+        })
+    }
+  })
+
   it('has the function that awaits the call in its stack', async () => {
     const missing = { keyspace: 'missing' }
     const closed = await sdk.connect('bob')

@@ -34,7 +34,7 @@ import { encodePolicy, flagOf, type CallOptions, type MergeRules } from '../opti
 import type { KeyName } from '../transactions/wanted-keys.ts'
 import {
   checkTexts,
-  toInt,
+  toAmount,
   typedScalar,
   typedValue,
   type AnyValue,
@@ -441,7 +441,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    *   bits.
    */
   increment(key: KeyInput, by: bigint | number = 1n, options: OfflineEditOptions = {}): void {
-    this.edit(key, { op: 'increment', by: toInt(by) }, options)
+    this.edit(key, { op: 'increment', by: toAmount(by) }, options)
   }
 
   /**

@@ -2,6 +2,7 @@
 import { rejectionError, type RingKvError } from '../../../base/errors.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import type { CommandReply, Read, ReadReply } from '../../../shard/messages/request.ts'
+import { takenKeysMessage } from '../../../shard/evaluation/conflict-rejection.ts'
 import { clientMessageOf } from '../../../txn/stored-messages.ts'
 import type { Rejection } from '../../../txn/types.ts'
 
@@ -49,5 +50,5 @@ export type ResultOf<Kind extends keyof Replies> = ReplyTo<Kind> | RoutingError
 export function errorOfRejection(rejection: Rejection): RingKvError {
   const { code, message, conflicts } = rejection
   const details = conflicts.length > 0 ? { conflicts } : undefined
-  return rejectionError(code, clientMessageOf(message), details)
+  return rejectionError(code, takenKeysMessage(conflicts) ?? clientMessageOf(message), details)
 }
