@@ -26,6 +26,13 @@ const STRICT_TYPESCRIPT = `
 const CORES = ['raft', 'txn', 'shard', 'placement', 'versions', 'migrations']
 const TIMERS = ['setTimeout', 'setInterval', 'setImmediate']
 
+const RANDOM = { object: 'Math', property: 'random' }
+const NATIVE_COMPARE = {
+  object: 'Buffer',
+  property: 'compare',
+  message: 'it can abort a process that uses the SDK: use compareBytes of base/small-buffers.ts',
+}
+
 // By its name, so that a type or a property of `globalThis` is found too.
 const TEMPORAL = {
   selector: 'Identifier[name="Temporal"]',
@@ -71,7 +78,7 @@ export default defineConfig({
     ],
     'typescript/return-await': ['error', 'error-handling-correctness-only'],
     'max-lines-per-function': ['warn', { max: 120, skipComments: true, skipBlankLines: true }],
-    'no-restricted-properties': ['error', { object: 'Math', property: 'random' }],
+    'no-restricted-properties': ['error', RANDOM],
     'typescript/switch-exhaustiveness-check': [
       'error',
       { considerDefaultExhaustiveForUnions: true },
@@ -87,6 +94,11 @@ export default defineConfig({
     {
       files: ['src/**'],
       rules: { 'eslint-js/no-restricted-syntax': ['error', SPREAD_LITERAL, TEMPORAL] },
+    },
+    {
+      // The SDK bundles these.
+      files: ['src/{base,model,versions,net,client}/**'],
+      rules: { 'no-restricted-properties': ['error', RANDOM, NATIVE_COMPARE] },
     },
     {
       // Real time is allowed only in the clock module and in programs that are never simulated.

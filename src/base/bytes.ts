@@ -14,6 +14,7 @@ import {
   type Encoded,
   type Part,
 } from './gather-list.ts'
+import { ON_HEAP_BYTES_MAX } from './small-buffers.ts'
 
 const INITIAL_BYTES = 256
 /** The smallest integer that does not fit in four bytes of a varint. */
@@ -54,7 +55,8 @@ export class ByteWriter {
   private borrowedBytes = 0
 
   constructor(initialBytes = INITIAL_BYTES) {
-    this.buffer = Buffer.allocUnsafeSlow(initialBytes)
+    // Native calls write and copy it, so it must not be on V8's heap.
+    this.buffer = Buffer.allocUnsafeSlow(Math.max(initialBytes, ON_HEAP_BYTES_MAX + 1))
   }
 
   get size(): number {

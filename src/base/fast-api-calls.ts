@@ -2,6 +2,8 @@
  * V8 14.6, which all releases of Node.js 26 have, aborts the process if a garbage collection
  * deoptimizes a function during one of its "fast API calls", such as `Buffer#copy` or
  * `Buffer.byteLength` (nodejs/node#66870). RingKV's programs therefore run without such calls.
+ * The SDK avoids those that can start a collection (small-buffers.ts). That of `byteLength` no
+ * longer can since Node.js 26.14.
  */
 import { setFlagsFromString } from 'node:v8'
 

@@ -4,6 +4,7 @@
  * actor. The store's actor is named after the shard's incarnation, so two histories of a shard have
  * different ones. It cannot collide with a client's actor, whose name must not start with `@`.
  */
+import { compareBytes } from '../base/small-buffers.ts'
 
 /** Maximum length of an actor name, in UTF-8 bytes. */
 const ACTOR_BYTES_MAX = 64
@@ -53,5 +54,5 @@ export function actorProblem(actor: string): string | undefined {
  * Orders actor names by their bytes. This breaks the tie between two dots with the same counter.
  */
 export function compareActors(a: string, b: string): number {
-  return a === b ? 0 : Buffer.compare(Buffer.from(a, 'utf8'), Buffer.from(b, 'utf8'))
+  return a === b ? 0 : compareBytes(Buffer.from(a, 'utf8'), Buffer.from(b, 'utf8'))
 }

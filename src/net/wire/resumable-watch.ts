@@ -17,6 +17,7 @@ import type { Scheduler } from '../../base/clock.ts'
 import { hasCode } from '../../base/errors.ts'
 import { keyOfBytes, keyspaceId, type Key } from '../../base/ids.ts'
 import { inTime } from '../../base/sleep.ts'
+import { compareBytes } from '../../base/small-buffers.ts'
 import { tokenOf, type PartitionRule } from '../../model/token.ts'
 import type { HoldMemory } from './pending-expiries.ts'
 import type { Polled } from './synced-watch.ts'
@@ -144,7 +145,7 @@ export class ResumableWatch<Batch extends Polled<SizedChange>> {
       { start, end, timestamp: at, key }: KeyPosition,
       change: SizedChange,
     ): boolean => {
-      if (change.timestamp !== at || Buffer.compare(change.keyBytes, key) > 0) return false
+      if (change.timestamp !== at || compareBytes(change.keyBytes, key) > 0) return false
       const ring = position.ringPositionOf(change)
       return ring >= start && ring < end
     }
@@ -295,9 +296,7 @@ function sorted(changes: readonly SizedChange[], position: Position | undefined)
   const startOf = (change: SizedChange): number => (position ? rangeOf(position, change).start : 0)
   return changes.toSorted(
     (a, b) =>
-      a.timestamp - b.timestamp ||
-      startOf(a) - startOf(b) ||
-      Buffer.compare(a.keyBytes, b.keyBytes),
+      a.timestamp - b.timestamp || startOf(a) - startOf(b) || compareBytes(a.keyBytes, b.keyBytes),
   )
 }
 

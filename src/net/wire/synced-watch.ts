@@ -9,6 +9,7 @@
  */
 import { hasCode, RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, type Key } from '../../base/ids.ts'
+import { compareBytes } from '../../base/small-buffers.ts'
 import type { wire } from './protobuf.ts'
 import { bytesOf } from './request-context.ts'
 import {
@@ -136,7 +137,7 @@ export class SyncedWatch<Row extends Version, Changes extends Polled<Row>> {
     const { after, earlierUpTo, nextAt, hasAllRows, retentionMs } = this.position
     if (retentionMs === 0 || nextAt !== 0 || hasAllRows) return false
     const isOld = this.calls.now() - this.takenAt > (retentionMs * 1000) / SNAPSHOTS_PER_RETENTION
-    return isOld && Buffer.compare(after, earlierUpTo) > 0
+    return isOld && compareBytes(after, earlierUpTo) > 0
   }
 
   private async readPage(): Promise<SyncBatch<Row, Changes>> {
@@ -206,11 +207,11 @@ export class SyncedWatch<Row extends Version, Changes extends Polled<Row>> {
   private admit({ keyBytes, timestamp }: Version): boolean {
     const { at, after, earlierUpTo, nextAt, hasAllRows, resolved } = this.position
     if (!this.isSynced) {
-      if (!hasAllRows && Buffer.compare(keyBytes, after) > 0) {
+      if (!hasAllRows && compareBytes(keyBytes, after) > 0) {
         this.advance({ nextAt: Math.max(nextAt, timestamp) })
         return false
       }
-      if (timestamp <= at && Buffer.compare(keyBytes, earlierUpTo) > 0) return false
+      if (timestamp <= at && compareBytes(keyBytes, earlierUpTo) > 0) return false
     }
     const key = keyOfBytes(keyBytes)
     if (timestamp <= (this.delivered.get(key) ?? resolved)) return false

@@ -3,6 +3,7 @@
  * that it was read from, and then retains all of that memory.
  */
 import { retainsLittle } from '../../base/gather-list.ts'
+import { compareBytes } from '../../base/small-buffers.ts'
 import { merged, unmergeable } from '../merge-result.ts'
 import type { BytesValue } from '../value.ts'
 import { taggedBytes } from './encoding.ts'
@@ -35,10 +36,10 @@ export const BYTES: Type<BytesValue> = {
   },
 
   isEqual(a, b) {
-    return Buffer.compare(a.value, b.value) === 0
+    return compareBytes(a.value, b.value) === 0
   },
   order(a, b) {
-    return Buffer.compare(a.value, b.value)
+    return compareBytes(a.value, b.value)
   },
 
   edit() {

@@ -3,6 +3,7 @@
  * times faster and nearly all text in a key-value store is ASCII.
  */
 import { quoted } from '../../base/printable.ts'
+import { compareBytes } from '../../base/small-buffers.ts'
 import { describeSequenceChange } from '../describe-change.ts'
 import { merged, unmergeable } from '../merge-result.ts'
 import { mergeTexts } from '../merge-text.ts'
@@ -39,7 +40,7 @@ export const STRING: Type<StringValue> = {
   },
   /** Compares the UTF-8 bytes, which sort in code point order. */
   order(a, b) {
-    return Buffer.compare(Buffer.from(a.value, 'utf8'), Buffer.from(b.value, 'utf8'))
+    return compareBytes(Buffer.from(a.value, 'utf8'), Buffer.from(b.value, 'utf8'))
   },
 
   edit() {

@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid } from '../../../base/errors.ts'
 import { keyOfBytes, keyString } from '../../../base/ids.ts'
+import { compareBytes } from '../../../base/small-buffers.ts'
 import type { HeldPrefix } from '../../dispatch/collection-prefixes.ts'
 import { isDocument, type JsonObject } from '../../wire/documents.ts'
 import type { Entry, KeyedEntry, WriteResult } from '../../wire/entries.ts'
@@ -160,6 +161,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   /** The prefix of its keys. */
   readonly prefix: string
   private readonly prefixBytes: Uint8Array
+  private readonly isText: boolean
   private readonly held: HeldPrefix
   private readonly kv: CollectionClient
 
@@ -170,6 +172,8 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     this.keyspace = keyspace
     this.prefix = prefix
     this.prefixBytes = prefixBytes
+    // The copy is off V8's heap: see base/small-buffers.ts.
+    this.isText = isUtf8(Buffer.from(prefixBytes))
     this.held = kv.core.dispatcher.routes.collections.hold(keyspace, name, prefixBytes)
   }
 
@@ -444,7 +448,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     if (typeof id !== 'string' || id === '') {
       throw invalid(`an id must be a string that is not empty, not ${describeTyped(id)}`)
     }
-    if (isUtf8(this.prefixBytes)) return this.prefix + id
+    if (this.isText) return this.prefix + id
     throw invalid(`the prefix of "${this.name}" is not text: address its documents by key`)
   }
 
@@ -466,7 +470,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
 
   private withId<Row extends { readonly keyBytes: Uint8Array }>(row: Row): Row & { id: string } {
     const { length } = this.prefixBytes
-    if (Buffer.compare(row.keyBytes.subarray(0, length), this.prefixBytes) !== 0) {
+    if (compareBytes(row.keyBytes.subarray(0, length), this.prefixBytes) !== 0) {
       throw redefinedError(this.name)
     }
     return { ...row, id: keyString(keyOfBytes(row.keyBytes.subarray(length))) }

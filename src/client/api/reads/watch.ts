@@ -12,6 +12,7 @@ import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes } from '../../../base/ids.ts'
 import { inTime } from '../../../base/sleep.ts'
+import { compareBytes } from '../../../base/small-buffers.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { isSyncToken } from '../../../net/wire/sync-token.ts'
 import { pageFailed, scannedPageOf } from '../../../net/wire/synced-watch.ts'
@@ -468,7 +469,7 @@ function watchRequest(core: ClientCore, options: Options): Request {
   if (isToken && isSyncToken(from) && options.initial !== true) {
     throw invalid('the token is from the initial rows of a watch: resume with initial set')
   }
-  if (isToken && Buffer.compare(from, CANCEL_TOKEN) === 0) {
+  if (isToken && compareBytes(from, CANCEL_TOKEN) === 0) {
     throw invalid('the token was not issued by a watch')
   }
   return {

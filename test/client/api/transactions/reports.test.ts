@@ -93,7 +93,7 @@ describe('a report', () => {
       const error = { code, message: /consistency: 'snapshot'/ }
       await assert.rejects(run(data.kv.transact(read)), error)
       await assert.rejects(
-        report(async (tx) => (await read(tx), tx.put('total', 1))),
+        report((tx) => read(tx).then(() => tx.put('total', 1))),
         error,
       )
       await assert.rejects(
