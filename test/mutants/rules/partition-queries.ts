@@ -57,7 +57,7 @@ const MUTANTS: readonly Omit<Mutant, 'caughtBy'>[] = [
   {
     name: 'transaction-query-not-validated',
     rule: 'a query in a strict transaction joins the read set',
-    where: SELECTIONS,
+    where: 'src/client/api/transactions/transaction.ts',
     find: 'this.rangeRowsMax === Infinity && ',
     put: '',
   },

@@ -56,8 +56,8 @@ export const WATCHES_GROUP: MutantGroup = {
       name: 'change-older-than-its-row',
       rule: 'a change is dropped if the snapshot of its row includes it',
       where: 'src/net/wire/synced-watch.ts',
-      find: 'if (timestamp <= at && Buffer',
-      put: 'if (timestamp <= 0 && Buffer',
+      find: 'if (timestamp <= at && compareBytes',
+      put: 'if (timestamp <= 0 && compareBytes',
       caughtBy: { tests: [SYNCED] },
     },
     {
