@@ -13,6 +13,8 @@ export const FEATURES = {
   receiptsOnlyWrites: 17,
   /** A list gets its collection's rule `position`, under which equal changes counted once. */
   storedListRules: 17,
+  /** A read can ask when each value was created. */
+  creationTimes: 17,
 }
 
 type Feature = keyof typeof FEATURES

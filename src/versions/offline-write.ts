@@ -32,6 +32,8 @@ export interface OfflineWrite extends OfflineBase {
   readonly createdBy: number
   /** What the writer has read of the base's version. Needs evaluation version 12. */
   readonly read?: { readonly author: string; readonly expiry: number }
+  /** Only in a delete, which then leaves the key as it is. Needs evaluation version 13. */
+  readonly receiptsOnly?: true
   /** Steps of the kind `test`, which must hold for the stored document. */
   readonly tests: readonly PatchStep[]
 }

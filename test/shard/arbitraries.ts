@@ -149,6 +149,7 @@ const offline = fc.oneof(
     added: plain({ prepended: fc.nat(), appended: fc.nat() }),
   }),
   plain({ ...offlineFields, baseSplice, baseDigest }),
+  plain({ ...offlineFields, receiptsOnly: fc.constant(true) }),
 )
 
 const aWrite = fc.oneof(
@@ -477,6 +478,14 @@ export const aRead = fc.oneof(
     keys: few(aKey),
     at: aTimestamp,
     anyReplica: fc.boolean(),
+    withCreation: fc.constant(true),
+  }),
+  plain({
+    kind: fc.constant('get'),
+    keyspace: aKeyspace,
+    keys: few(aKey),
+    at: aTimestamp,
+    anyReplica: fc.boolean(),
     sizesOnly: fc.constant(true),
     pop: plain({ back: fc.boolean(), count: fc.nat() }),
   }),
@@ -542,7 +551,7 @@ const aRow: fc.Arbitrary<ReadRow> = plain({
   context: someBytes,
 }).chain((row) =>
   fc
-    .subarray([{ editedSince: 7 }, { prunedDot: { actor: 'phöne', counter: 9 } }])
+    .subarray([{ editedSince: 7 }, { prunedDot: { actor: 'phöne', counter: 9 } }, { createdAt: 5 }])
     .map((optional) => Object.assign({ ...row }, ...optional) as ReadRow),
 )
 

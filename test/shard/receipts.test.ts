@@ -136,6 +136,23 @@ describe('a receipt in a shard', () => {
     assert.equal(run(once), 'ALREADY_STORED')
   })
 
+  it('can be stored alone, and then excludes other writes of its key until its commit', () => {
+    run(put('k', int(1)))
+    const alone = (last: number) => {
+      const edits = [{ writer: WRITER, first: 1, last }]
+      return { ...remove('k'), offline: edit({ edits, receiptsOnly: true }).offline }
+    }
+    const [before, id] = [shard.row('k'), nextId()]
+    const preparedAt = prepareTimestampOf(shard.one(prepare(id, [alone(2)])))
+    for (const other of [alone(1), edit()])
+      assert.equal(shard.one(write(nextId(), other)).kind, 'locked')
+    shard.one(commit(id, preparedAt))
+    assert.deepEqual([run(alone(1)), run(edit())], ['ALREADY_STORED', 'ALREADY_STORED'])
+    const edits = [{ writer: WRITER, first: 3, last: 3 }]
+    const next = { ...alone(3), offline: { ...alone(3).offline, edits } }
+    assert.deepEqual([run(next), run(next), shard.row('k')], ['LOST', 'ALREADY_STORED', before])
+  })
+
   it('is not left by a conflict, which is explained even with the greatest counter', () => {
     run(put('k', int(1)))
     const clock = { actors: ['ada'], counters: [Number.MAX_SAFE_INTEGER], dropped: 0 }

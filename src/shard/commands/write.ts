@@ -126,10 +126,11 @@ function finish(
     }
     case 'unchanged': {
       // Without a record, a delayed duplicate could take an element that arrives later.
+      const { outcome, returned: value, receipts } = evaluated
       const at = writeTimestamp
-      record(context, command, { kind: 'applied', at, succeeded: true, outcomes: APPLIED_ONCE })
-      const value = evaluated.returned
-      return { kind: 'written', result: { outcome: 'APPLIED', timestamp: at, value } }
+      receipts?.forEach((each) => writeHead(context, each.entry, each.version))
+      record(context, command, { kind: 'applied', at, succeeded: true, outcomes: [outcome] })
+      return { kind: 'written', result: { outcome, timestamp: at, value } }
     }
     case 'duplicate': {
       const at = evaluated.version.timestamp

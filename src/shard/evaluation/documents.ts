@@ -34,6 +34,8 @@ export function evaluationOf(
   compares: readonly Compare[] = [],
 ): number {
   if (compares.some(isInclusive)) return 13
+  if (operations.some((operation) => 'offline' in operation && operation.offline.receiptsOnly))
+    return 13
   if (operations.some((operation) => 'offline' in operation && operation.offline.read)) return 12
   if (operations.some((operation) => 'offline' in operation)) return 11
   if (operations.some((operation) => 'deletedAt' in operation || 'examinedAt' in operation))

@@ -59,8 +59,13 @@ export type Evaluated =
     }
   /** The write was already applied and has no effect. */
   | { readonly kind: 'duplicate'; readonly version: AnyVersion }
-  /** A pop found no element. It writes no version, and returns an empty list. */
-  | { readonly kind: 'unchanged'; readonly returned: Value }
+  /** The key gets no version: a pop found no element, or an offline write stores only receipts. */
+  | {
+      readonly kind: 'unchanged'
+      readonly outcome: WriteOutcome
+      readonly returned?: Value
+      readonly receipts?: readonly HeadWrite[]
+    }
   | { readonly kind: 'conflict'; readonly rejected: RejectedWrite }
   | { readonly kind: 'rejected'; readonly rejection: Rejection }
 
@@ -127,7 +132,7 @@ export function evaluatePop(
   const list = asList(current?.value)
   if (list === undefined) return rejected(pop, 'TYPE_MISMATCH', notAList('pop', current!.value!))
   const { taken, rest } = popList(list, pop)
-  if (rest === undefined) return { kind: 'unchanged', returned: taken }
+  if (rest === undefined) return { kind: 'unchanged', outcome: 'APPLIED', returned: taken }
   const version = editedVersion(current, rest, writeTimestamp, state.incarnation, author)
   return {
     kind: 'write',
@@ -175,6 +180,10 @@ export function evaluateCompared(
   }
   const problem = offline && receiptProblem(context, write, offline, author)
   if (problem !== undefined) return rejected(write, problem.code, problem.message)
+  if (offline?.receiptsOnly) {
+    const receipts = newReceipts(context, write, offline, 'LOST')
+    return { kind: 'unchanged', outcome: 'LOST', receipts }
+  }
   const current = tentative ?? context.head(entry)
   const keepExpiry = isPut && write.keepExpiry === true
   const incoming = {

@@ -63,8 +63,9 @@ export function* loadFor(
   entry: HeadEntry,
   tentative: Version | undefined,
 ): Steps<void> {
-  if ('offline' in write) yield* loadLive(context, entry)
-  else if (isConditional(write))
+  if ('offline' in write) {
+    if (!write.offline.receiptsOnly) yield* loadLive(context, entry)
+  } else if (isConditional(write))
     yield* context.rows.loadVersions(entry, write, neededValues(context, write, entry, tentative))
   else if (write.op !== 'put' && write.op !== 'delete' && tentative === undefined)
     yield* loadLive(context, entry)

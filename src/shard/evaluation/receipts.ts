@@ -85,7 +85,10 @@ function receiptWrite({ keyspace, key }: KeyRef, { writer }: EditRange): Operati
   return { op: 'delete', keyspace: companionOf(keyspace), key: receiptKey(key, writer), ...BLIND }
 }
 
-/** The key's own lock covers its receipts, since every write of one is a write of the key. */
+/**
+ * The key's own lock covers its receipts: a write of one waits for any lock on the key, and then
+ * holds one, which is shared if the key stays unchanged.
+ */
 function receiptEntry(context: EntryContext, place: KeyRef, range: EditRange): HeadEntry {
   const { keyspace, key } = receiptWrite(place, range)
   const entry = context.locate(keyspace, key)

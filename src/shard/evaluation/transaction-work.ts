@@ -338,9 +338,7 @@ export class TransactionWork {
         const rewrittenBytes = addsUp ? counted + bytes : Math.max(counted, bytes)
         this.rewrittenBytes += rewrittenBytes - counted
         this.tentative.set(entry, { entry, version, storeDot, relativeExpiry, rewrittenBytes })
-        evaluated.receipts?.forEach((each) =>
-          this.tentative.set(each.entry, { ...each, ...RECEIPT }),
-        )
+        this.keepReceipts(evaluated.receipts)
         // An expiry that moves with the commit timestamp cannot pass before it. A merge may also
         // depend on its base.
         if (evaluated.builtOnExpiry !== movingExpiry || outcome === 'MERGED')
@@ -355,7 +353,8 @@ export class TransactionWork {
         const readAt = context.writeTimestamp
         const seen = context.head(entry)?.timestamp ?? timestamp(0)
         this.duplicates.push({ keyspace, key, timestamp: seen, readAt })
-        this.push({ outcome: 'APPLIED', timestamp: readAt, value: evaluated.returned })
+        this.keepReceipts(evaluated.receipts)
+        this.push({ outcome: evaluated.outcome, timestamp: readAt, value: evaluated.returned })
         return undefined
       }
       case 'duplicate': {
@@ -369,6 +368,10 @@ export class TransactionWork {
       case 'rejected':
         return evaluated
     }
+  }
+
+  private keepReceipts(receipts: readonly HeadWrite[] | undefined): void {
+    receipts?.forEach((each) => this.tentative.set(each.entry, { ...each, ...RECEIPT }))
   }
 
   /** The value for the result of a write. An edit has none once the results are too large. */

@@ -11,7 +11,8 @@ const HAS_SPLICE = 2
 const HAS_DIGEST = 4
 const HAS_ADDED = 8
 const HAS_READ = 16
-const FLAGS_ALL = 31
+const RECEIPTS_ONLY = 32
+const FLAGS_ALL = 63
 
 export function writeOffline(writer: ByteWriter, offline: OfflineWrite): void {
   const { edits, baseSplice: splice, baseDigest: digest, added, read } = offline
@@ -20,7 +21,8 @@ export function writeOffline(writer: ByteWriter, offline: OfflineWrite): void {
       (splice ? HAS_SPLICE : 0) |
       (digest ? HAS_DIGEST : 0) |
       (added ? HAS_ADDED : 0) |
-      (read ? HAS_READ : 0),
+      (read ? HAS_READ : 0) |
+      (offline.receiptsOnly ? RECEIPTS_ONLY : 0),
   )
   writer.u8(OFFLINE_STARTS.indexOf(offline.start))
   writer.varint(offline.date).varint(offline.since).varint(offline.ownAt).varint(offline.createdBy)
@@ -56,6 +58,7 @@ export function readOffline(reader: ByteReader): OfflineWrite {
       added: { prepended: reader.varint(), appended: reader.varint() },
     }),
     ...((flags & HAS_READ) !== 0 && { read: { author: reader.utf8(), expiry: reader.varint() } }),
+    ...((flags & RECEIPTS_ONLY) !== 0 && { receiptsOnly: true }),
   }
 }
 

@@ -249,8 +249,8 @@ function readConflict(reader: ByteReader): ConflictRecord {
   return { at, id: readOperationId(reader), ...readDetectedConflict(reader) }
 }
 
-/** Follows a row's context. The last two precede an optional field and another form. */
-const ROW_FORMS = ['no-value', 'value', 'edited-since', 'pruned-dot'] as const
+/** Follows a row's context. The last three precede an optional field and another form. */
+const ROW_FORMS = ['no-value', 'value', 'edited-since', 'pruned-dot', 'created-at'] as const
 
 function writeRow(to: ByteWriter, row: ReadRow): void {
   to.latin1(row.key).varint(row.timestamp).varint(row.expiry).utf8(row.author).bytes(row.context)
@@ -260,6 +260,7 @@ function writeRow(to: ByteWriter, row: ReadRow): void {
   if (row.editedSince !== undefined) {
     to.u8(ROW_FORMS.indexOf('edited-since')).varint(row.editedSince)
   }
+  if (row.createdAt !== undefined) to.u8(ROW_FORMS.indexOf('created-at')).varint(row.createdAt)
   writeOptionalValue(to, row.value)
 }
 
@@ -270,13 +271,17 @@ function readRow(reader: ByteReader): ReadRow {
   const author = reader.utf8()
   const context = reader.bytes()
   let form = readMember(reader, ROW_FORMS, 'row')
-  let optional: Pick<ReadRow, 'prunedDot' | 'editedSince'> | undefined
+  let optional: Pick<ReadRow, 'prunedDot' | 'editedSince' | 'createdAt'> | undefined
   if (form === 'pruned-dot') {
     optional = { prunedDot: { actor: reader.utf8(), counter: reader.varint() } }
     form = readMember(reader, ROW_FORMS, 'row')
   }
   if (form === 'edited-since') {
     optional = { ...optional, editedSince: reader.varint() }
+    form = readMember(reader, ROW_FORMS, 'row')
+  }
+  if (form === 'created-at') {
+    optional = { ...optional, createdAt: reader.varint() }
     form = readMember(reader, ROW_FORMS, 'row')
   }
   if (form !== 'value' && form !== 'no-value')

@@ -35,6 +35,7 @@ const KINDS = [
   'get-sizes',
   'unused-ids',
   'get-pop-size',
+  'get-with-creation',
 ] as const
 
 const HAS_TOKEN = 1
@@ -111,7 +112,7 @@ export function encodeRead(read: Read): Buffer {
 function wireKindOf(read: Read): (typeof KINDS)[number] {
   if (read.kind !== 'get') return read.kind
   if (read.minValidUntil !== undefined) return 'get-with-interval'
-  if (read.sizesOnly !== true) return 'get'
+  if (read.sizesOnly !== true) return read.withCreation ? 'get-with-creation' : 'get'
   return read.pop === undefined ? 'get-sizes' : 'get-pop-size'
 }
 
@@ -140,10 +141,12 @@ function readRead(reader: ByteReader): Read {
   if (
     kind === 'get' ||
     kind === 'get-with-interval' ||
+    kind === 'get-with-creation' ||
     kind === 'get-sizes' ||
     kind === 'get-pop-size'
   ) {
     const get = { kind: 'get' as const, keyspace, at, keys: readList(reader, readKey), anyReplica }
+    if (kind === 'get-with-creation') return { ...get, withCreation: true }
     if (kind === 'get-sizes') return { ...get, sizesOnly: true }
     if (kind === 'get-pop-size')
       return { ...get, sizesOnly: true, pop: { back: reader.bool(), count: reader.varint() } }

@@ -155,6 +155,8 @@ export type Read =
        * would take, or of a list that it would have to load.
        */
       readonly pop?: { readonly back: boolean; readonly count: number }
+      /** The rows have `createdAt`. Needs cluster version 17, and excludes the three above. */
+      readonly withCreation?: true
     }
   | {
       /**
@@ -264,6 +266,8 @@ export interface ReadRow {
   readonly editedSince?: number
   /** See `Version.prunedDot`. Scans omit it. */
   readonly prunedDot?: Dot
+  /** See `Version.recreatedAt`. Only for a read `withCreation`. */
+  readonly createdAt?: number
   /** With `minValidUntil`: transactions are queuing to update the key. It is not forwarded. */
   readonly isContended?: true
 }

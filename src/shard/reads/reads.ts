@@ -78,8 +78,8 @@ export function newestPoints(
   if (!Array.isArray(entries)) return entries
   const { incarnation } = state
   const gcPoint = state.gcPoint(read.keyspace)
-  const rows = entries.map(({ keyspace, key, version }) =>
-    readRowOf(keyspace, key, version && whole(versionAt(version, now, gcPoint)), incarnation),
+  const rows = entries.map(({ key, version }) =>
+    rowOf(read, key, version && whole(versionAt(version, now, gcPoint)), incarnation),
   )
   return { kind: 'rows', rows }
 }
@@ -113,7 +113,7 @@ export function pointsAt(
         version = fetched?.foundValue(entry, cached) ?? 'missing'
       } else version = cached
       if (version === 'missing') isMissing = true
-      else rows.push(readRowOf(keyspace, entry.key, version, state.incarnation))
+      else rows.push(rowOf(read, entry.key, version, state.incarnation))
       continue
     }
     // Request all rows in one fetch. Fetching them one by one could livelock, because one row can
@@ -122,10 +122,20 @@ export function pointsAt(
     fetch.wantVersion(keyspace, entry.key, entry.token, at)
     const found = fetched === undefined ? 'missing' : fetched.found(keyspace, entry.key, at)
     if (found === 'missing') isMissing = true
-    else
-      rows.push(readRowOf(keyspace, entry.key, whole(pastVersionAt(found, at)), state.incarnation))
+    else rows.push(rowOf(read, entry.key, whole(pastVersionAt(found, at)), state.incarnation))
   }
   return isMissing ? { kind: 'needs', fetch: fetch! } : { kind: 'rows', rows }
+}
+
+function rowOf(
+  read: GetRead,
+  key: Key,
+  version: Version | undefined,
+  incarnation: string,
+): ReadRow {
+  const row = readRowOf(read.keyspace, key, version, incarnation)
+  const createdAt = read.withCreation && version?.value && version.recreatedAt
+  return createdAt === undefined ? row : { ...row, createdAt }
 }
 
 /**

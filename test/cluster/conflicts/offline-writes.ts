@@ -27,6 +27,7 @@ export interface Write {
   readonly ownAt?: number
   readonly createdBy?: number
   readonly tests?: readonly object[]
+  readonly receiptsOnly?: boolean
 }
 
 export function writerOf(name: string): Buffer {
@@ -46,6 +47,7 @@ export function operationOf(write: Write): wire.Operation.$Properties {
     relative: write.relative ?? false,
     ownAt: write.ownAt ?? 0,
     createdBy: write.createdBy ?? 0,
+    receiptsOnly: write.receiptsOnly ?? false,
     tests: tests ? JSON.stringify(tests) : '',
     ...offlineBaseOf(base, value, start === 'same'),
   }

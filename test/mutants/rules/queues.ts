@@ -12,9 +12,8 @@ export const QUEUES: MutantGroup = {
       name: 'empty-pop-not-recorded',
       rule: 'a pop that found no element is recorded, so that its duplicate takes none either',
       where: 'src/shard/commands/write.ts',
-      find: `      const at = writeTimestamp
-      record(context, command, { kind: 'applied', at, succeeded: true, outcomes: APPLIED_ONCE })`,
-      put: '      const at = writeTimestamp',
+      find: "record(context, command, { kind: 'applied', at, succeeded: true, outcomes: [outcome] })",
+      put: '',
       caughtBy: { tests: [POP] },
     },
     {

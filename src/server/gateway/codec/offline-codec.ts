@@ -1,6 +1,7 @@
 /** Decodes what makes a put or delete the result of offline edits. */
 import { MalformedBytes } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
+import { requireFeature } from '../../../base/features.ts'
 import { keyText } from '../../../base/ids.ts'
 import { WRITER_BYTES } from '../../../model/receipts.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -24,12 +25,16 @@ const RECEIPT_BYTES = 512
 
 /** @throws RingKvError INVALID_ARGUMENT */
 export function withOffline<Write extends OperationOf<'put' | 'delete'>>(
-  { limits }: RequestContext,
+  { limits, view }: RequestContext,
   write: Write,
   request: wire.OfflineWrite.$Properties,
 ): Write {
   const date = request.date ?? 0
   if (date === 0) throw invalid('an offline write needs a date')
+  if (request.receiptsOnly === true) {
+    if (write.op !== 'delete') throw invalid('only a delete can have receipts_only')
+    requireFeature(view, 'receiptsOnlyWrites', 'receipts_only')
+  }
   const start = OFFLINE_STARTS[request.start ?? 0]
   const value = write.op === 'put' ? write.value : undefined
   const base = decodeBase(request, value)
@@ -45,6 +50,7 @@ export function withOffline<Write extends OperationOf<'put' | 'delete'>>(
     ...base,
     ...decodeAdded(request, value),
     ...decodeRead(request),
+    ...(request.receiptsOnly === true && { receiptsOnly: true as const }),
   }
   const decoded = { ...write, offline }
   checkOfflineWrites([decoded])

@@ -4,6 +4,7 @@
  * read one snapshot.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../../base/bytes.ts'
+import { hasFeature } from '../../../base/features.ts'
 import {
   keyBytes,
   timestamp,
@@ -124,7 +125,12 @@ export function decodeBatchGet(
   }
   const keyspace = keyspaceOf(context, request.keyspace).id
   const keys = wanted.map((key) => keyOf(context, key))
-  return { kind: 'get', keyspace, keys, at: timestamp(request.at ?? 0), anyReplica: false }
+  const at = timestamp(request.at ?? 0)
+  const read = { kind: 'get', keyspace, keys, at, anyReplica: false } as const
+  const isAsked = request.withCreation === true && request.inTransaction !== true
+  return isAsked && hasFeature(context.view, 'creationTimes')
+    ? { ...read, withCreation: true }
+    : read
 }
 
 /** @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, INVALID_ARGUMENT */
@@ -277,5 +283,6 @@ export function encodeRow(row: ReadRow): wire.Row.$Properties {
     context: row.context,
     editedSince: row.editedSince ?? null,
     prunedDot: row.prunedDot ?? null,
+    createdAt: row.createdAt ?? null,
   }
 }

@@ -101,6 +101,7 @@ function rowAfter(
   at: Timestamp,
 ): ReadRow {
   const { key, op } = operation
+  if ('offline' in operation && operation.offline.receiptsOnly) return before
   if (result.outcome === 'LOST') return { ...before, timestamp: at, context: NO_CONTEXT }
   const value = valueAfter(operation, result.value, before.value)
   if (op === 'pop' && value === undefined) return before
