@@ -12,6 +12,7 @@ import {
   type ScanOptions,
 } from '../../src/client/index.ts'
 import {
+  assertAnswers,
   assertCollection,
   assertDeletions,
   assertLateEdits,
@@ -189,8 +190,12 @@ describe('stored data of earlier releases', () => {
         if (format >= 12) await assertLateEdits(client)
         if (format >= 13) await assertDeletions(client)
         if (format >= 15) {
-          const writer = await RingKv.connect(addresses, { actor: 'writer', timeoutMs: MINUTE_MS })
-          await assertReceipts(writer, OfflineSession).finally(() => writer.close())
+          await using writer = await RingKv.connect(addresses, {
+            actor: 'writer',
+            timeoutMs: MINUTE_MS,
+          })
+          await assertReceipts(writer, OfflineSession)
+          if (format >= 17) await assertAnswers(writer, OfflineSession)
         }
         if (format >= 16) await assertTimeSheets(client)
         if (ending === 'killed') await assertKeyIndex(client)

@@ -260,6 +260,38 @@ export async function assertTimeSheets(kv: Sdk.RingKvClient): Promise<void> {
   assert(conflict!.theirs!.expiredAt! > conflict!.theirs!.timestamp)
 }
 
+/** From format 17 on: a receipt without a version of its key, and an export with a redo. */
+export async function writeAnswers(kv: Sdk.RingKvClient): Promise<void> {
+  await kv.batchPut(
+    ['answer:kept', 'answer:redone'].map((key) => ({ key, value: { n: 1, s: '' } })),
+  )
+  const session = kv.offlineSession()
+  await session.fetch(kv, ['answer:kept', 'answer:redone'])
+  const count = { op: 'increment', path: '/n', value: 1 } as const
+  for (const key of ['answer:kept', 'answer:redone']) {
+    await kv.put(key, { n: 10, s: 'theirs' })
+    session.patch(key, [count, { op: 'add', path: '/s', value: 'mine' }])
+  }
+  await session.redo(kv, ['answer:redone'])
+  session.patch('answer:redone', [count])
+  await kv.put('answer:export', session.export())
+  await session.commit(kv, { keys: ['answer:kept'], resolve: () => ({ action: 'theirs' }) })
+}
+
+export async function assertAnswers(
+  kv: Sdk.RingKvClient,
+  sessions: typeof Sdk.OfflineSession,
+): Promise<void> {
+  const results = await sessions.import((await kv.getString('answer:export'))!).commit(kv)
+  assert.deepEqual(
+    results.map(({ value }) => value),
+    [
+      { n: 10, s: 'theirs' },
+      { n: 12, s: 'mine' },
+    ],
+  )
+}
+
 /** Commits those exports again. Only the receipts keep their edits from counting twice. */
 export async function assertReceipts(
   kv: Sdk.RingKvClient,

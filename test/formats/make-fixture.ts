@@ -25,6 +25,7 @@ import {
   writeLateEdits,
   writeListDeltas,
   writeOfflineEdits,
+  writeAnswers,
   writeOutlines,
   writeReceipts,
   writeRestoredKeyspace,
@@ -124,6 +125,7 @@ async function makeEnding(ending: Ending): Promise<void> {
   if (format >= 15) await writeReceipts(kv)
   if (format >= 15) await writeOutlines(kv)
   if (format >= 16) await writeTimeSheets(kv)
+  if (format >= 17) await writeAnswers(kv)
   if (format >= 6) await writeRestoredKeyspace(kvctl, join(work, `repository-${ending}`))
   if (format >= 10) {
     await writePlaces(kv)

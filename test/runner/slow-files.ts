@@ -86,6 +86,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/conflicts/offline-intent.test.ts',
   'test/cluster/conflicts/offline-ledger.test.ts',
   'test/cluster/conflicts/offline-lww.test.ts',
+  'test/cluster/conflicts/offline-records.test.ts',
   'test/cluster/conflicts/offline-resolve.test.ts',
   'test/cluster/conflicts/offline-session.test.ts',
   'test/cluster/placement/placement-group.test.ts',

@@ -67,8 +67,6 @@ class DocumentMerge {
   /** The number of conflicting fields, and of the counters among them that overflow. */
   count = 0
   overflows = 0
-  /** The number of fields that `mineWins`. */
-  private wins = 0
   private readonly path: (string | number)[] = []
   /** The same path, with the ids of elements in place of their indexes. */
   private readonly location: LocationStep[] = []
@@ -101,24 +99,20 @@ class DocumentMerge {
     }
     if (this.isUnchanged(base, theirs)) return this.changedBack(sides) ?? mine?.text
     if ((theirs === undefined && mine === undefined) || this.budget.steps < 0) return undefined
-    const { wins } = this
     const text = theirs && mine && this.changedByBoth([base, theirs, mine])
-    // Two elements that were added under one id may be different things, so neither wins.
-    if (base === undefined && typeof this.path.at(-1) === 'number' && this.wins > wins)
-      this.conflict(sides)
-    if (text === undefined && this.mineWins(sides)) {
-      this.wins++
-      return mine?.text
-    }
+    if (text === undefined && this.mineWins(sides)) return mine?.text
     if (text === undefined) this.conflict(sides)
     return text
   }
 
-  /** In a redo, `mine` wins a scalar, unless a rule is meant to decide it or it has lines. */
+  /**
+   * In a redo, `mine` wins a scalar, unless a rule is meant to decide it or it has lines. Two
+   * fields that were both added may describe different things, so neither wins.
+   */
   private mineWins([base, theirs]: Sides<Field>): boolean {
     if (this.rules.mineWinsFields !== true || this.rule() !== undefined) return false
     const hasLines = this.rules.text && theirs?.text.includes('\\n') === true
-    return !hasLines && [base, theirs].every((side) => (side?.height ?? 0) === 0)
+    return !hasLines && base?.height === 0 && (theirs?.height ?? 0) === 0
   }
 
   private isUnchanged(base: Field, side: Field): boolean {

@@ -33,7 +33,7 @@ export interface PathRule {
 
 export const RULES_MAX = 32
 /** Maximum size of a pointer or a rule, in bytes. */
-const RULE_BYTES_MAX = 1024
+export const RULE_BYTES_MAX = 1024
 const KEY_PREFIX = 'key:'
 const RULE_NAMES = [...RULE_KINDS.filter((kind) => kind !== 'key'), 'key:NAME'].join(', ')
 

@@ -138,8 +138,10 @@ describe('at the newest cluster version', () => {
     await cluster.time.pass(2 * ttlMs)
     session.put(key, { owner: 'eve' })
     await run(home.put(key, 'free'))
+    assert.equal((await sdk.errorOf(session.redo(phone, [key]))).code, 'CONFLICT')
+    await run(home.put(key, { owner: 'ada' }, LONG))
     await run(session.redo(phone, [key]))
-    await run(home.put(key, { admin: true }))
+    await run(home.put(key, { owner: 'ada', admin: true }))
     assert.equal(await outcomeOf(session.commit(phone)), 'INCOMPATIBLE')
   })
 

@@ -37,6 +37,8 @@ interface Edit {
   readonly followsExpiry: boolean
   /** A put that was redone keeps the expiry of the stored value. */
   readonly keepsTtl?: boolean
+  /** The result of a redo that changes nothing. */
+  readonly isVoid?: boolean
 }
 
 type Local = Pick<Seen, 'value' | 'expiresAt'>
@@ -48,6 +50,8 @@ interface Device {
   readonly edits: readonly Edit[]
   /** It has the expiry of `seen` from a redo, and not from a fetch. */
   readonly isTtlUnseen?: boolean
+  /** The edits up to this time stand for those that were redone. */
+  readonly redoneAt?: number | undefined
 }
 
 let cluster: RigCluster
@@ -61,9 +65,11 @@ class History {
   private readonly model = new ReferenceKey()
   private readonly editors = new Map<number, Editor>()
   private readonly devices = new Map<number, Device>()
-  private readonly sent: [number, Device][] = []
+  private sent: [number, Device][] = []
   /** For each edit that is stored, by its time: the number of versions after its commit. */
   private readonly stored = new Map<number, number>()
+  /** The times of the edits whose commit has left the stored value. */
+  private readonly lost = new Set<number>()
   private readonly random: SeededRandom
   /** Some histories have no deletions, so that old contexts stay mergeable. */
   private readonly deletes: boolean
@@ -184,8 +190,8 @@ class History {
       .redo(clients[actor]!, [key])
       .catch((error: unknown) => (error as { code: string }).code)
     const seen = model.read()
-    const { base, edits: open } = this.unstored(device)
-    const edits = redone(base, open, seen)
+    const { base, createdBy, edits: open, isAnswer } = this.unstored(device)
+    const edits = redone(base, open, seen, model.hasGapAfter(createdBy))
     assert.equal(failure, edits === undefined ? 'CONFLICT' : undefined)
     if (edits === undefined) {
       this.devices.delete(actor)
@@ -193,20 +199,29 @@ class History {
     }
     assert.deepEqual(session.get(key), localOf(seen, edits).value)
     const isTtlUnseen = device.isTtlUnseen === true || seen.expiresAt !== base.expiresAt
-    this.devices.set(actor, { saved: session.export(), seen, edits, isTtlUnseen })
+    const last = open.at(-1)!.at
+    const redoneAt = edits === open ? (isAnswer ? device.redoneAt : undefined) : last
+    this.devices.set(actor, { saved: session.export(), seen, edits, isTtlUnseen, redoneAt })
+    // offline-ledger.ts has the copies that store a part of the edits after their redo.
+    const isPart = ({ edits: own }: Device): boolean =>
+      own.at(-1)!.at < last && open.some(({ at }) => at === own.at(-1)!.at)
+    if (edits !== open) this.sent = this.sent.filter(([, copy]) => !isPart(copy))
   }
 
   /** The edits that no commit has stored, and what they start from. */
-  private unstored({ seen, edits }: Device) {
+  private unstored({ seen, edits, redoneAt }: Device) {
     const stored = edits.filter(({ at }) => this.stored.has(at))
     const count = Math.max(seen.count, ...stored.map(({ at }) => this.stored.get(at)!))
-    const hasCreated = seen.value === undefined || startOf(seen, stored) !== 'same'
+    const isNew = seen.value === undefined || startOf(seen, stored) !== 'same'
+    const hasCreated = isNew && !this.lost.has(stored.at(-1)?.at ?? 0)
+    const isAnswer = redoneAt !== undefined && stored.length === 0
     const base = { ...localOf(seen, stored), count }
-    return { base, createdBy: hasCreated ? count : seen.count, edits: edits.slice(stored.length) }
+    const createdBy = hasCreated ? count : seen.count
+    return { base, createdBy, isAnswer, edits: edits.slice(stored.length) }
   }
 
   private async commit(actor: number, device: Device): Promise<boolean> {
-    const { base, createdBy, edits } = this.unstored(device)
+    const { base, createdBy, edits, isAnswer } = this.unstored(device)
     const policy = this.pick(['auto', 'auto', 'text', 'abort', 'lww', 'lww'] as const)
     const { count } = this.model.read()
     const outcome = await OfflineSession.import(device.saved, { wallMicros })
@@ -219,18 +234,30 @@ class History {
       assert.notEqual(outcome, 'CONFLICT')
       return true
     }
-    const expected = this.model.writeOffline({
-      ...localOf(base, edits),
-      policy,
+    const local = localOf(base, edits)
+    const isPatch = edits.every((edit) => edit.add !== undefined || edit.isVoid)
+    const isVoid = isAnswer && isPatch && isSame(local.value, base.value)
+    const ofAnswer = local.value === undefined ? 'abort' : policy === 'lww' ? 'auto' : policy
+    const write = {
+      ...local,
+      policy: isAnswer ? ofAnswer : policy,
       actor: `actor-${actor}`,
       editedAt: edits.at(-1)!.at,
       base,
       createdBy,
       start: startOf(base, edits),
-      isPatch: edits.every((edit) => edit.add !== undefined),
-    })
-    this.check('offline', outcome, expected)
-    if (outcome !== 'CONFLICT') for (const { at } of edits) this.stored.set(at, count + 1)
+      isPatch,
+    }
+    this.check('offline', outcome, isVoid ? 'LOST' : this.model.writeOffline(write))
+    for (const { at } of outcome === 'CONFLICT' ? [] : edits) {
+      this.stored.set(at, isVoid ? 0 : count + 1)
+      if (outcome === 'LOST') this.lost.add(at)
+    }
+    // A copy from before the redo has the same edits, and they are all stored now.
+    if (isAnswer && outcome !== 'CONFLICT')
+      this.sent = this.sent.filter(
+        ([other, copy]) => other !== actor || copy.redoneAt === device.redoneAt,
+      )
     return outcome !== 'CONFLICT'
   }
 
@@ -259,42 +286,43 @@ class History {
 }
 
 function isDelete(edit: Edit): boolean {
-  return edit.put === undefined && edit.add === undefined
+  return edit.put === undefined && edit.add === undefined && edit.isVoid !== true
 }
 
 /** The edits on top of `seen`; undefined if they would lose a change or undo a deletion. */
-function redone(base: Local, open: readonly Edit[], seen: Local): Edit[] | undefined {
-  const isBase = isSame(base.value, seen.value)
-  if (isBase && base.expiresAt === seen.expiresAt && startOf(base, open) !== 'expired')
-    return [...open]
-  const replacing = open.find((edit) => isDelete(edit) || edit.followsExpiry)
-  if (replacing && seen.value && (replacing.followsExpiry || !isBase)) return undefined
-  const edits: Edit[] = []
-  for (const [at, edit] of open.entries()) {
-    const [before, theirs] = [localOf(base, open.slice(0, at)), localOf(seen, edits)]
-    const again = { ...edit, followsExpiry: false }
-    if (edit.put && edit.followsExpiry) edits.push({ at: edit.at, followsExpiry: false })
-    const isRecord = (before.value?.t ?? before.value?.x) !== undefined
-    const isReplayed = edit.add === undefined ? !edit.put : theirs.value !== undefined || !isRecord
-    if (isReplayed) edits.push(again)
-    else if (replacing) edits.push({ ...again, add: undefined, put: localOf(before, [edit]).value })
-    else if (!theirs.value && before.value) return undefined
-    else {
-      const put = mergeDocs(before.value ?? {}, theirs.value ?? {}, edit.put!, true)
-      if (put === undefined) return undefined
-      const keepsTtl =
-        edit.keepsTtl === true ||
-        before.expiresAt === Infinity ||
-        theirs.expiresAt !== before.expiresAt
-      edits.push({ ...again, put, keepsTtl })
-    }
-  }
-  return edits
+function redone(
+  base: Local,
+  open: readonly Edit[],
+  stored: Local,
+  hasGap: boolean,
+): readonly Edit[] | undefined {
+  const [theirs, mine, start] = [localOf(stored, []), localOf(base, open), startOf(base, open)]
+  const isAnother = hasGap && base.value !== undefined && theirs.value !== undefined
+  const isBase = !isAnother && isSame(base.value, theirs.value)
+  if (isBase && base.expiresAt === theirs.expiresAt && start !== 'expired') return open
+  const edit = { at: open.at(-1)!.at, followsExpiry: false }
+  const nothing = [{ ...edit, isVoid: true }]
+  const isKept = isSame(mine.value, base.value)
+  if (start === 'same' && isKept && mine.expiresAt === base.expiresAt) return nothing
+  const created = mine.value ? [{ ...edit, put: mine.value }] : []
+  if (start !== 'same' && !theirs.value) return mine.value ? created : nothing
+  if (start !== 'same') return isBase && start === 'deleted' ? [edit, ...created] : undefined
+  const onlyCounts =
+    (base.value?.t ?? base.value?.x) === undefined &&
+    open.every((it) => it.add !== undefined || it.isVoid)
+  if (onlyCounts && (isAnother || !base.value !== !theirs.value))
+    return open.map((it) => ({ ...it, ...edit }))
+  if (isAnother || !theirs.value) return undefined
+  const put = isBase ? mine.value : mergeDocs(base.value ?? {}, theirs.value, mine.value!, true)
+  const keepsTtl = mine.expiresAt === base.expiresAt || theirs.expiresAt !== base.expiresAt
+  if (put === undefined) return undefined
+  return isSame(put, theirs.value) && keepsTtl ? nothing : [{ ...edit, put, keepsTtl }]
 }
 
 function localOf(base: Local, edits: readonly Edit[]): Local {
   return edits.reduce(
-    ({ value, expiresAt }, { put, add, keepsTtl }) => {
+    ({ value, expiresAt }, { put, add, keepsTtl, isVoid }) => {
+      if (isVoid) return { value, expiresAt }
       if (add !== undefined) return { value: { ...value, n: (value?.n ?? 0) + add }, expiresAt }
       return { value: put, expiresAt: keepsTtl ? expiresAt : Infinity }
     },

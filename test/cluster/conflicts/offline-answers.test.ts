@@ -25,21 +25,6 @@ describe('an offline conflict', () => {
     assert.deepEqual([value, Math.round((expiry - timestamp) / 1e6)], ['code', 10])
   })
 
-  it('is redone on a document that has replaced the edited one only with force', async () => {
-    const session = await fetched({ name: 'Ann' })
-    session.mergePatch(key, { phone: '1' })
-    await run(office.delete(key))
-    const { timestamp } = await run(office.put(key, { name: 'Bob' }))
-    const resolve = ({ canRedo, recreatedAt }) => {
-      assert.deepEqual([canRedo, recreatedAt], [false, timestamp])
-      return { action: 'redo' } as const
-    }
-    await assert.rejects(run(session.commit(van, { resolve })), { code: 'CONFLICT' })
-    assert.deepEqual([await stored(), session.pending.length], [{ name: 'Bob' }, 1])
-    await run(session.commit(van, { resolve: () => ({ action: 'redo', force: true }) }))
-    assert.deepEqual(await stored(), { name: 'Bob', phone: '1' })
-  })
-
   it('is redone with the rules of the failed commit after an import', async () => {
     const options = { merge: { '/stock': 'counter' } } as const
     const before = await fetched({ stock: 10, note: 'a' })

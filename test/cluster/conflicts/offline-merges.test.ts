@@ -41,7 +41,6 @@ describe('an offline put that is redone', () => {
       { o: { b: 1 } },
       { o: { b: 2 } },
     ],
-    ['a new document', undefined, { a: 't', b: 't' }, { a: 'm' }, { a: 'm', b: 't' }],
     [
       'elements with ids',
       { items: [item(1, 'x'), item(2, 'x'), item(3, 'x')] },
@@ -71,6 +70,11 @@ describe('an offline put that is redone', () => {
   }
 
   for (const [name, base, theirs, mine, options] of [
+    ['a new document', undefined, { a: 't', b: 't' }, { a: 'm' }],
+    ['a new string', undefined, 'theirs', 'mine'],
+    ['a new integer', undefined, 70n, 0n],
+    ['a new member', { a: 1 }, { a: 1, sold: 70 }, { a: 1, sold: 0 }],
+    ['a new object', { a: null }, { a: { to: 't' } }, { a: { to: 'm' } }],
     ['a list', ['a', 'b', 'c'], ['t', 'b', 'c', 'u'], ['m', 'b', 'c']],
     ['a queue', ['a', 'b'], ['t', 'u'], ['b']],
     ['equal elements', ['a', 'a', 'b'], ['a', 'b', 't'], ['a', 'b']],
@@ -108,23 +112,35 @@ describe('an offline put that is redone', () => {
     assert.equal(await stored(), 'base')
   })
 
-  it('replaces a stored scalar after a delete, whatever the edits before it were', async () => {
-    const session = await fetched(['a'])
-    session.listAppend(key, ['b'])
-    session.delete(key)
-    session.put(key, { a: 1 })
-    await run(office.put(key, 'text'))
-    await redoAfterConflict(session)
-    assert.deepEqual(await stored(), { a: 1 })
+  it('replaces only an unchanged value after a delete, whatever the edits before it were', async () => {
+    for (const theirs of [['a'], 'text']) {
+      const session = await fetched(['a'])
+      session.listAppend(key, ['b'])
+      session.delete(key)
+      session.put(key, { a: 1 })
+      await run(office.put(key, theirs, { ttlMs: 60_000 }))
+      const redoing = redoAfterConflict(session, { onConflict: 'abort' })
+      await (theirs === 'text' ? assert.rejects(redoing, /cannot be redone/) : redoing)
+      assert.deepEqual(await stored(), theirs === 'text' ? theirs : { a: 1 })
+    }
   })
 
-  it('keeps the TTL of a value that it has never seen, and replaces', async () => {
-    const session = await fetched()
+  it('keeps a TTL that it has never seen', async () => {
+    const session = await fetched('base')
     session.put(key, 'mine')
     await run(office.put(key, 'theirs', { ttlMs: 60_000 }))
     await redoAfterConflict(session)
     const { value, expiry } = (await run(office.get(key)))!
     assert.deepEqual([value, expiry > 0], ['mine', true])
+  })
+
+  it('adds the increments of an integer that its puts have left as it was', async () => {
+    const session = await fetched(10n)
+    for (const value of [20n, 10n]) session.put(key, value)
+    session.increment(key)
+    await run(office.increment(key, 5))
+    await redoAfterConflict(session)
+    assert.equal(await stored(), 16n)
   })
 
   it('keeps its date, and so loses to a later edit under lww', async () => {
@@ -146,6 +162,7 @@ describe('an offline put that is redone', () => {
     const session = await fetched({ state: 'open' })
     session.patch(key, [{ op: 'test', path: '/state', value: 'open' }])
     session.put(key, { state: 'open', buyer: 'bob' })
+    await run(office.put(`${key}b`, 'base').then(() => session.fetch(van, [`${key}b`])))
     session.put(`${key}b`, 'mine')
     await run(office.put(key, { state: 'closed' }).then(() => office.put(`${key}b`, 'theirs')))
     const conflicts = await sdk.conflictsOf(session.commit(van))

@@ -124,17 +124,6 @@ describe('an export of a release before 0.16.0', () => {
     })
   }
 
-  it('is not stored twice if a request of the older SDK arrives during its commit', async () => {
-    let late: Promise<unknown> | undefined
-    const invoke = async (...args: Parameters<Client['core']['invoke']>): Promise<unknown> => {
-      if (args[0].kind === 'transaction') await (late ??= commitOlder('_a'))
-      return till.core.invoke(...args)
-    }
-    const overtaken = { core: Object.create(till.core, { invoke: { value: invoke } }) } as never
-    await run(imported('_a', [append('a')]).commit(overtaken))
-    assert.deepEqual([late !== undefined, await stored()], [true, '_a'])
-  })
-
   it('keeps its local value and its edits if the read after its last commit had failed', async () => {
     await run(commitOlder('_a'))
     const removal = { op: 'remove', elements: list('a').list, date: dateOf('b') }

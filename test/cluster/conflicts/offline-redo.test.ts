@@ -22,47 +22,48 @@ describe('offline edits after the changes of another writer', () => {
   useCluster(1)
 
   for (const [name, merge] of [['id'], ['sku', { '/parts': 'key:sku' }]] as const) {
-    it(`redoes each step on the element with the same ${name}`, async () => {
+    it(`keeps each increment and test on the element with the same ${name}`, async () => {
       const random = new SeededRandom(3)
-      const part = (id: string) => ({ [name]: id, q: 1 })
+      const part = (id: string, q = 1) => ({ [name]: id, q })
       for (let trial = 0; trial < 25; trial++) {
-        const parts = Array.from('abcde').map(part)
-        const session = await fetched({ state: 'new', parts })
-        const theirs = [...parts, part('y'), part('z')]
-          .map((each) => ({
-            order: random.float(),
-            each: { ...each, q: 1 + Number(each[name] > 'c') },
-          }))
-          .sort((one, other) => one.order - other.order)
-          .map(({ each }) => each)
+        const session = await fetched({
+          state: 'new',
+          parts: Array.from('abcde', (id) => part(id)),
+        })
+        // They only add at the front, and count on the parts that this side never removes.
+        const theirs = [part('z'), ...Array.from('abcde', (id) => part(id, id > 'c' ? 2 : 1))]
         await run(office.put(key, { state: 'hold', parts: theirs }))
         const expected = new Map(theirs.map((each) => [each[name], each.q]))
         const seen = Array.from('abcde')
-        const steps = Array.from({ length: 4 }, (_, count) => {
-          const [at, to] = [random.integer(0, seen.length - 1), random.integer(0, seen.length - 1)]
+        const steps = Array.from({ length: 6 }, (_, count) => {
+          const at = random.integer(1, seen.length - 1)
           const [id, path, kind] = [seen[at]!, `/parts/${at}`, random.integer(0, 3)]
           if (kind === 0) {
-            expected.set(id, expected.get(id)! + 5)
-            return increment(`${path}/q`)
-          }
-          if (kind === 1) {
             expected.set(`new${count}`, 1)
             seen.splice(at, 0, `new${count}`)
             return { op: 'add', path, value: part(`new${count}`) } as const
           }
-          if (kind === 2 && 'de'.includes(id))
+          if (kind === 1 && 'de'.includes(id))
             return { op: 'test', path: `${path}/${name}`, value: id } as const
-          seen.splice(at, 1)
-          if (kind === 2) expected.delete(id)
-          else seen.splice(to, 0, id)
-          return kind === 2
-            ? ({ op: 'remove', path } as const)
-            : ({ op: 'move', from: path, path: `/parts/${to}` } as const)
+          if (kind === 1) {
+            expected.delete(seen.splice(at, 1)[0])
+            return { op: 'remove', path } as const
+          }
+          expected.set(id, expected.get(id)! + 5)
+          return increment(`${path}/q`)
         })
         session.patch(key, steps.slice(0, 3), { ...(merge && { merge }) })
-        session.patch(key, [steps[3]!, { op: 'replace', path: '/state', value: 'done' }])
-        await redoAfterConflict(session)
-        const result = (await stored()) as { parts: typeof parts }
+        session.patch(key, [...steps.slice(3), { op: 'replace', path: '/state', value: 'done' }])
+        await run(session.redo(van, await sdk.conflictsOf(session.commit(van))))
+        // The answer still adds to a count that changes before its commit.
+        await run(office.patch(key, [increment('/parts/5/q')]))
+        expected.set('e', expected.get('e')! + 5)
+        await run(
+          restarted(session)
+            .commit(van, {})
+            .catch(() => session.redo(van, [key]).then(() => session.commit(van))),
+        )
+        const result = (await stored()) as { parts: typeof theirs }
         assert.deepEqual(new Map(result.parts.map((each) => [each[name], each.q])), expected)
       }
     })
@@ -74,7 +75,7 @@ describe('offline edits after the changes of another writer', () => {
   for (const [name, base, theirs, step, result] of [
     ['a moved string', ['x', 'y'], ['y', 'z', 'x'], remove, ['z', 'x']],
     ['a removed string', ['x', 'y', 'z'], ['x', 'z'], remove, ['x', 'z']],
-    ['a repeated string', ['x', 'x'], ['z', 'x', 'x'], remove, ['z', 'x']],
+    ['a repeated string', ['x', 'x'], ['z', 'x', 'x'], remove],
     ['one of fewer equal strings', ['x', 'x', 'x'], ['x', 'x'], remove],
     ['a removed id', [{ id: 1 }, { id: 2 }], [{ id: 1 }, { id: 3 }], increment('/a/1/q')],
     [
@@ -84,10 +85,10 @@ describe('offline edits after the changes of another writer', () => {
       increment('/a/1/q'),
       [three, one, { q: 7 }],
     ],
-    ['an edited object', [one, two], [two, three], increment('/a/1/q')],
-    ['a count', [0, 0, 0], [0, 1, 0], increment('/a/1'), [0, 6, 0]],
+    ['an edited object', [one, two], [one, three], increment('/a/1/q')],
+    ['a count', [0, 0, 0], [0, 1, 0], increment('/a/1')],
     ['a replaced number', [10, 20], [10, 30], remove],
-    ['a nested array', [[1], [2, 3]], [[0], [1], [2, 3]], increment('/a/1/1'), [[0], [1], [2, 8]]],
+    ['a nested array', [[1], [2, 3]], [[0], [1], [2, 3]], increment('/a/1/1')],
     ['an array that became an object', ['x', 'y'], { 1: 'z' }, remove],
     ['a member with a numeric name', { 1: 1 }, { 0: 0, 1: 2 }, increment('/a/1'), { 0: 0, 1: 7 }],
     ['a position', ['x', 'y'], ['z', 'x', 'y'], insert, ['z', 'x', 'm', 'y']],
@@ -105,6 +106,22 @@ describe('offline edits after the changes of another writer', () => {
       assert.deepEqual(await stored(), { a: result, state: 'done' })
     })
   }
+
+  it('adds up the increments of an array with the rule position', async () => {
+    const session = await fetched({ a: [0, 0, 0], state: 'new' })
+    const steps = [increment('/a/1'), { op: 'replace', path: '/state', value: 'done' } as const]
+    session.patch(key, steps, { merge: { '/a': 'position' } })
+    await run(office.put(key, { a: [0, 1, 2], state: 'hold' }))
+    await redoAfterConflict(session)
+    assert.deepEqual(await stored(), { a: [0, 6, 2], state: 'done' })
+  })
+
+  it('wins no count that a rule cannot name', async () => {
+    const session = await fetched({ '*': 1, other: 1 })
+    session.patch(key, [increment('/*'), { op: 'add', path: '/other', value: 2 }])
+    await run(office.put(key, { '*': 11, other: 3 }))
+    assert.equal((await sdk.errorOf(session.redo(van, [key]))).code, 'CONFLICT')
+  })
 
   for (const state of ['open', 'closed']) {
     it(`holds a test to its own element, which is ${state}`, async () => {
@@ -125,14 +142,15 @@ describe('offline edits after the changes of another writer', () => {
 
   it('names every key that it cannot redo, so that the others can be committed', async () => {
     const session = await fetched(0n)
-    const failing = ['tested', 'replaced', 'retyped']
-    for (const name of failing) await run(office.put(name, { a: 1 }))
+    const bases = { tested: { a: 1 }, counted: 1n, appended: ['a'] }
+    const failing = Object.keys(bases)
+    for (const name of failing) await run(office.put(name, bases[name]))
     await run(session.fetch(van, failing))
     session.increment(key)
     session.patch('tested', [{ op: 'test', path: '/a', value: 1 }, increment('/b')])
-    session.patch('replaced', [{ op: 'replace', path: '/a', value: 2 }])
-    session.mergePatch('retyped', { a: 2 })
-    for (const name of failing) await run(office.put(name, name === 'retyped' ? 'text' : {}))
+    session.increment('counted')
+    session.listAppend('appended', ['b'])
+    for (const name of failing) await run(office.put(name, name === 'tested' ? {} : 'text'))
     const error = await sdk.errorOf(session.redo(van, await sdk.conflictsOf(session.commit(van))))
     assert(isRedoFailed(error))
     assert.deepEqual(error.details.keys.map((each) => each.key).sort(), failing.sort())

@@ -1,6 +1,7 @@
 /** The option `resolve` of an offline commit, what `redo` leaves to it, and the device's clock. */
 import assert from 'node:assert/strict'
 import { systemClock } from '../../../src/base/clock.ts'
+import { RELEASE } from '../../../src/base/release.ts'
 import { OfflineSession } from '../../../src/client/api/client.ts'
 import { describeConflict, isRedoFailed, UNKNOWN_BASE } from '../../../src/client/index.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
@@ -22,6 +23,7 @@ import {
   van,
   wallMicros,
 } from './office-and-van.ts'
+import { commit } from './offline-writes.ts'
 
 const [MINUTE_MS, HOUR_MS, DAY_MS] = [6e4, 3.6e6, 8.64e7]
 const put = (value, more = {}) => ({ action: 'put', value, ...more }) as const
@@ -95,9 +97,15 @@ describe('the option resolve of an offline commit', () => {
   for (const [name, answer, expected] of [
     ['later', () => ({ action: 'later' }), { code: 'CONFLICT' }],
     ['an error', () => Promise.reject(failure), failure],
-    ...[undefined, 'theirs', { value: 1 }, put(undefined), put(1, { ttl: 1 }), put(0.5)].map(
-      (bad) => [JSON.stringify(bad), () => bad, { code: 'INVALID_ARGUMENT' }] as const,
-    ),
+    ...[
+      undefined,
+      'theirs',
+      { value: 1 },
+      { action: 'redo', force: 1 },
+      put(undefined),
+      put(1, { ttl: 1 }),
+      put(0.5),
+    ].map((bad) => [JSON.stringify(bad), () => bad, { code: 'INVALID_ARGUMENT' }] as const),
   ] as const) {
     it(`stores nothing and keeps every edit after the answer ${name}`, async () => {
       const session = await clashing()
@@ -116,26 +124,31 @@ describe('the option resolve of an offline commit', () => {
     })
   }
 
-  for (const [name, change, theirs] of [
-    [
-      'changes in a field that would merge',
-      () => office.mergePatch(key, { b: 1 }),
-      { a: 't', b: 1 },
-    ],
-    ['returns to the base', () => office.put(key, { a: 'b' }), { a: 'b' }],
-    ['is deleted', () => office.delete(key), undefined],
-    ['expires', () => office.core.pause(400), undefined],
+  const CHANGES = {
+    'changes in another field': [() => office.mergePatch(key, { b: 1 }), { a: 't', b: 1 }],
+    'returns to the base': [() => office.put(key, { a: 'b' }), { a: 'b' }],
+    'is deleted': [() => office.delete(key), undefined],
+    expires: [() => office.core.pause(400), undefined],
+  } as const
+  for (const [name, answer, onConflict] of [
+    ['changes in another field', { action: 'delete' }, 'auto'],
+    ['changes in another field', put({ a: 'first' }), 'abort'],
+    ['changes in another field', { action: 'redo' }, 'abort'],
+    ['returns to the base', { action: 'delete' }, 'auto'],
+    ['returns to the base', put({ a: 'first' }), 'auto'],
+    ['is deleted', put({ a: 'first' }), 'auto'],
+    ['expires', put({ a: 'first' }), 'auto'],
   ] as const) {
-    for (const answer of [{ action: 'delete' }, put({ a: 'first' })])
-      it(`is asked again if the key ${name} during the answer ${answer.action}`, async () => {
-        const session = await fetched({ a: 'b' })
-        session.put(key, { a: 'm' })
-        await run(office.put(key, { a: 't' }, { ttlMs: name === 'expires' ? 200 : HOUR_MS }))
-        const first = () => change().then(() => answer)
-        const questions = await asked(session, first, put({ a: 'second' }))
-        assert.notEqual(questions[1].reason, 'POLICY_ABORT')
-        assert.deepEqual([questions[1].theirs, await stored()], [theirs, { a: 'second' }])
-      })
+    it(`is asked again if the key ${name} during the answer ${answer.action}, under ${onConflict}`, async () => {
+      const [change, theirs] = CHANGES[name]
+      const session = await fetched({ a: 'b' })
+      session.put(key, { a: 'm' }, { onConflict })
+      await run(office.put(key, { a: 't' }, { ttlMs: name === 'expires' ? 200 : HOUR_MS }))
+      const first = () => change().then(() => answer)
+      const questions = await asked(session, first, put({ a: 'second' }))
+      assert.deepEqual([questions[1].base, questions[1].mine], [{ a: 'b' }, { a: 'm' }])
+      assert.deepEqual([questions[1].theirs, await stored()], [theirs, { a: 'second' }])
+    })
   }
 
   it('may outlast the timeout, and leaves the edits of that time pending', async () => {
@@ -260,19 +273,31 @@ describe('the option resolve of an offline commit', () => {
   })
 })
 
-describe('the option resolve at cluster version 15', () => {
-  it('stores its answer', async () => {
-    const older = await RigCluster.started({ nodes: 1, release: releaseAt(15) })
+describe('the option resolve during an upgrade', () => {
+  it('stores the answer theirs as a version until the cluster is finalized', async () => {
+    const older = await RigCluster.started({ nodes: 3, release: releaseAt(16) })
     const kv = await new RigSdk(older).connect('van')
     const session = kv.offlineSession({ wallMicros: () => older.time.nowMs * 1000 })
-    await older.waitFor(
-      kv.put('k', 'base', { ttlMs: HOUR_MS }).then(() => session.fetch(kv, ['k'])),
-    )
-    session.put('k', 'mine')
-    await older.waitFor(
-      kv.put('k', 'theirs').then(() => session.commit(kv, { resolve: () => put('both') })),
-    )
-    assert.equal(await older.waitFor(kv.getString('k')), 'both')
+    const resultOf = async (answer) => {
+      await kv.put('k', 'base', { ttlMs: HOUR_MS }).then(() => session.fetch(kv, ['k']))
+      session.put('k', 'mine')
+      await kv.put('k', 'theirs')
+      const [{ outcome }] = await session.commit(kv, { resolve: () => answer })
+      return [outcome, await kv.getString('k')]
+    }
+    for (const [answer, value] of [
+      [put('both'), 'both'],
+      [{ action: 'delete' }, undefined],
+      [{ action: 'theirs' }, 'theirs'],
+    ] as const)
+      assert.deepEqual(await older.waitFor(resultOf(answer)), ['APPLIED', value])
+    const alone = (more) =>
+      commit(older.client(1), { key: 'k', date: 1, receiptsOnly: true, ...more })
+    assert.equal((await older.waitFor(alone({}))).result, 'UNIMPLEMENTED')
+    for (const id of [1, 2, 3]) await older.install(id, RELEASE)
+    await older.time.pass(10_000)
+    assert.deepEqual(await older.waitFor(resultOf({ action: 'theirs' })), ['LOST', 'theirs'])
+    assert.equal((await older.waitFor(alone({ value: 'x' }))).result, 'INVALID_ARGUMENT')
     older.assertHealthy()
   })
 })
@@ -291,12 +316,6 @@ describe('redo', () => {
     ['a new value over a changed one', { a: 1 }, { b: 1 }, (s) => (s.delete(key), s.put(key, {}))],
     ['a put of another type', 'a', ['t'], (s) => s.put(key, 'm')],
     ['a second start of a counter', undefined, 5n, (s) => (s.put(key, 0n), s.increment(key))],
-    [
-      'a removal of an element that was added again',
-      ['a'],
-      ['a', 'a'],
-      (s) => s.listRemove(key, ['a']),
-    ],
     [
       'hours that may have moved',
       [8, 8, 8, 8, 8],
@@ -363,12 +382,6 @@ describe('redo', () => {
       { a: [] },
       { a: [{ id: 1, v: 't' }] },
       (s) => s.patch(key, [{ op: 'add', path: '/a/-', value: { id: 1, v: 'm' } }]),
-    ],
-    [
-      'a patch that counts and replaces an array',
-      { a: [] },
-      { a: ['t'] },
-      (s) => s.patch(key, [count, replace('/a', ['m'])]),
     ],
     [
       'an earlier put under the policy lww',
@@ -442,7 +455,7 @@ describe('redo', () => {
     await run(office.delete(key))
     const older = restarted(session)
     await redoAfterConflict(session)
-    await asked(older, { action: 'redo' })
+    for (const copy of [session, older]) await asked(copy)
     assert.deepEqual([await stored(), session.pending, older.pending], [undefined, [], []])
   })
 

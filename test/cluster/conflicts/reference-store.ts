@@ -103,6 +103,11 @@ export class ReferenceKey {
     return merged === undefined ? 'CONFLICT' : store('MERGED', merged)
   }
 
+  /** Whether the key has had no value at some point after this number of versions. */
+  hasGapAfter(count: number): boolean {
+    return this.versions.slice(count).some((it) => it.followsGap)
+  }
+
   writeOffline(write: OfflineWrite): Outcome {
     const outcome = this.resolveOffline(write)
     if (outcome !== 'CONFLICT') this.commits.set(write.actor, this.versions.length)
@@ -140,7 +145,7 @@ export class ReferenceKey {
     if (value !== undefined && expiresAt <= this.now) return 'CONFLICT'
     if (start === 'expired' && !replaces) return 'CONFLICT'
     if (policy === 'lww') return store('WON', value, editedAt)
-    const isRecreated = before && this.versions.slice(write.createdBy).some((it) => it.followsGap)
+    const isRecreated = before && this.hasGapAfter(write.createdBy)
     if (policy === 'abort' || current === undefined || isRecreated) return 'CONFLICT'
     if (value === undefined || start !== 'same')
       return isBase ? store('MERGED', value, this.now) : 'CONFLICT'
@@ -167,20 +172,23 @@ export function isSame(a: Doc | undefined, b: Doc | undefined): boolean {
   return a && b ? FIELDS.every((name) => a[name] === b[name]) : a === b
 }
 
-/** @param mineWins whether a field that cannot be merged gets the value of `mine` */
+/**
+ * @param mineWins whether `x` gets the value of `mine` if both sides have changed that of the base
+ */
 export function merge(base: Doc, theirs: Doc, mine: Doc, mineWins = false): Doc | undefined {
   const result: Record<string, unknown> = {}
   for (const name of FIELDS) {
     const [before, their, my] = [base[name], theirs[name], mine[name]]
+    const wins = mineWins && name === 'x' && before !== undefined
     let value
     if (my === before) value = their
     else if (their === before) value = my
     else if (their === undefined || my === undefined) {
-      if (their !== my && !(mineWins && name === 'x')) return undefined
+      if (their !== my && !wins) return undefined
       value = my
     } else if (name === 'n') value = theirs.n! + mine.n! - (base.n ?? 0)
     else if (name === 't') value = Date.parse(theirs.t!) > Date.parse(mine.t!) ? their : my
-    else if (their === my || mineWins) value = my
+    else if (their === my || wins) value = my
     else return undefined
     if (value !== undefined) result[name] = value
   }

@@ -117,8 +117,8 @@ export const DEFINITIONS: MutantGroup = {
       name: 'stored-rules-not-ordered-offline',
       rule: 'an offline commit orders the fields that have a stored rule lww',
       where: 'src/client/api/offline/offline-commit.ts',
-      find: 'const stored = storedRules[at]!',
-      put: 'const stored = {}',
+      find: 'state: documents[at]!, stored,',
+      put: 'state: documents[at]!, stored: {},',
       caughtBy: RULES,
     },
     {

@@ -10,12 +10,14 @@
  * the commit runs again.
  */
 import { hasCode, RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
 import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { formatPatch, PATCH_STEPS_MAX } from '../../../versions/json/patch-steps.ts'
 import { WHOLE_VALUE_RULES } from '../../../versions/json/rules.ts'
 import { fromUtf8 } from '../../../versions/json/text.ts'
 import { offlineBaseOf, spliceOf, type OfflineBase } from '../../../versions/offline-base.ts'
+import type { Policy } from '../../../versions/version.ts'
 import type { WriteResult } from '../../wire/entries.ts'
 import { isConflict } from '../../wire/errors.ts'
 import { untypedValue } from '../../wire/values.ts'
@@ -25,40 +27,37 @@ import { Reservation } from '../transactions/reservation.ts'
 import { transactOnce, type OneShotResult } from '../transactions/transact-once.ts'
 import { pauseBeforeRetry, starvedOr } from '../transactions/transaction-retries.ts'
 import { forUpdate, merged } from '../transactions/wanted-keys.ts'
-import type { AnyOperation, Compare } from '../writes/operations.ts'
+import type { AnyOperation } from '../writes/operations.ts'
 import { conflictError, conflictOf, examine } from './offline-conflicts.ts'
-import { beginSnapshot, readVersions, type Call } from './offline-fetch.ts'
+import { beginSnapshot, type Call } from './offline-fetch.ts'
 import {
+  editsOf,
+  hasValueOf,
   idOf,
   isOverwrite,
-  settled,
+  isSameValue,
+  optionsOf,
   sinceOf,
   startOf,
-  withoutFirst,
   type KeyState,
-  type MergeOptions,
   type Receipts,
 } from './offline-log.ts'
 import { hasOlderEdits } from './offline-older-exports.ts'
 import { findOrders, type FoundOrder } from './offline-order.ts'
 import { commitTestsOf, withCounters } from './offline-patches.ts'
 import { Question } from './offline-resolve.ts'
-import { mergeLocally, readStoredRules } from './offline-rules.ts'
+import { mergeLocally, readStoredRules, settingsOf } from './offline-rules.ts'
 import {
   hasOutlivedReceipts,
   readEvidence,
   receiptExpired,
+  settled,
   type OfflineKey,
   type ReceiptExpiredDetails,
 } from './offline-settle.ts'
 
-const { START_SAME, START_DELETED, START_EXPIRED } = wire.OfflineWrite.Start
-const STARTS = {
-  same: START_SAME,
-  deleted: START_DELETED,
-  expired: START_EXPIRED,
-  expiredPut: START_EXPIRED,
-}
+const { START_SAME: same, START_DELETED: deleted, START_EXPIRED: expired } = wire.OfflineWrite.Start
+const STARTS = { same, deleted, expired, expiredPut: expired }
 
 /** How the edits of one key were stored. */
 export interface StoredEdits {
@@ -71,7 +70,6 @@ export interface StoredEdits {
 }
 
 export class OfflineCommit {
-  private readonly defaults: MergeOptions
   /** The `idOf` each key, in the order of the results. */
   private readonly ids: readonly string[]
   /** The cluster time at the start of the commit. */
@@ -82,23 +80,14 @@ export class OfflineCommit {
   private readonly stored = new Map<string, StoredEdits>()
   /** The keys that other writes have changed after this commit examined them, by `idOf`. */
   private readonly contended = new Set<string>()
-  /** By `idOf`. `edits` are those of the stored version that stand for the key's open edits. */
+  /** The answers that were put in `open`, by `idOf`. */
   private readonly answers = new Map<string, { question: Question; edits: KeyState }>()
 
-  /**
-   * @param defaults the options for the edits that have none of their own
-   * @param onStored is told about stored edits at once, also if the commit then fails
-   */
-  constructor(
-    startedAt: number,
-    states: readonly KeyState[],
-    defaults: MergeOptions,
-    onStored: OfflineCommit['onStored'],
-  ) {
+  /** @param onStored is told about stored edits at once, also if the commit then fails */
+  constructor(startedAt: number, states: readonly KeyState[], onStored: OfflineCommit['onStored']) {
     this.startedAt = startedAt
     this.open = new Map(states.map((state) => [idOf(state), state]))
     this.ids = [...this.open.keys()]
-    this.defaults = defaults
     this.onStored = onStored
   }
 
@@ -117,7 +106,6 @@ export class OfflineCommit {
         await reservation?.acquire(merged(wanted.map(forUpdate)), 0)
         if (await this.attempt(call, doubtsAll, reservation))
           return this.ids.flatMap((id) => this.stored.get(id) ?? [])
-        await this.checkAnswers(call)
         lost = new RingKvError('RETRY', 'other writes kept changing the keys of the commit')
       } catch (error) {
         const mayWaitAgain = reservation?.hasGivenUp === false && hasCode(error, 'RETRY')
@@ -138,52 +126,34 @@ export class OfflineCommit {
     const conflicts = new Map(
       (isConflict(error) ? error.details.conflicts : []).map((each) => [idOfKey(each), each]),
     )
-    const expired = hasCode(error, 'RECEIPT_EXPIRED')
-      ? (error.details as ReceiptExpiredDetails)
-      : undefined
-    const ids = [...conflicts.keys(), ...(expired?.keys.map(idOfKey) ?? [])]
-    const states = ids.flatMap((id) => this.open.get(id) ?? [])
-    if (states.length === 0) return undefined
+    const details = hasCode(error, 'RECEIPT_EXPIRED') ? error.details : undefined
+    const unknown = (details as ReceiptExpiredDetails | undefined)?.keys ?? []
+    const ids = [...conflicts.keys(), ...unknown.map(idOfKey)]
+    if (ids.length === 0 || !ids.every((id) => this.open.has(id))) return undefined
+    // A new question is about the edits, and not about the answer that has failed.
+    const states = ids.map((id) => this.answers.get(id)?.question.state ?? this.open.get(id)!)
     const found = await examine(call, states, await beginSnapshot(call))
-    return [...found].flatMap(([id, examined]) => {
-      this.answers.delete(id)
-      const before = this.open.get(id)
+    return states.flatMap((before) => {
+      const id = idOf(before)
+      const examined = found.get(id)!
+      this.open.set(id, before)
       this.settle(id, examined.receipts, {})
       const state = this.open.get(id)
       if (state === undefined) return []
-      const { base, local } = state
+      const told = this.answers.delete(id) ? undefined : conflicts.get(id)
       const { head, rules } = examined
-      const told = conflicts.get(id)
       const isCurrent = state === before && (told?.theirs?.timestamp ?? 0) === head.timestamp
       if (told !== undefined && isCurrent) return new Question(state, examined, told)
-      const merge = mergeLocally(
-        base.digest ? 'gone' : base.value,
-        head.value,
-        local.value,
-        rules,
-        {},
-      )
-      const cause =
-        merge.kind === 'rejected'
-          ? merge
-          : { reason: told?.reason ?? 'INCOMPATIBLE', detail: undefined }
+      const merge = mergeLocally(state, head, settingsOf(state, rules), {})
+      const cause = merge.kind === 'rejected' ? merge : { reason: told?.reason ?? 'INCOMPATIBLE' }
       return new Question(state, examined, conflictOf(state, examined, cause, call.actor))
     })
   }
 
   /** The next run stores `edits` in place of those that the question is about. */
   answer(question: Question, edits: KeyState): void {
-    this.answers.set(idOf(edits), {
-      question,
-      edits: { ...edits, options: { onConflict: 'abort' } },
-    })
-  }
-
-  /** Continues with other edits of a key, after another call of the session has changed its log. */
-  replace(id: string, state: KeyState | undefined): void {
-    this.answers.delete(id)
-    if (state?.log.length) this.open.set(id, state)
-    else this.open.delete(id)
+    this.answers.set(idOf(edits), { question, edits })
+    this.open.set(idOf(edits), edits)
   }
 
   /** Returns false if a key has changed since it was examined. Nothing is then written. */
@@ -192,90 +162,64 @@ export class OfflineCommit {
     doubtsAll: boolean,
     reservation?: Reservation,
   ): Promise<boolean> {
-    const examinedAt = await this.settleDoubts(call, doubtsAll)
-    const states = [...this.open].map(([id, state]) => this.answers.get(id)?.edits ?? state)
-    if (states.length === 0) return true
-    const documents = states.filter(({ local }) => local.value?.type === 'json')
-    const storedRules = await readStoredRules(call, documents)
-    const ruled = documents.map((state, at) => {
-      const stored = storedRules[at]!
-      const given = state.options.merge ?? this.defaults.merge ?? {}
-      return { state, stored, rules: withCounters(state, given, stored) }
-    })
-    const orders = await findOrders(
-      call,
-      ruled.filter(({ state }) => !this.answers.has(idOf(state))),
-    )
-    const rules = new Map(ruled.map((each) => [idOf(each.state), each.rules]))
-    const then = states.map((state) =>
-      writeOf(
-        state,
-        this.open.get(idOf(state))!,
-        this.answers.get(idOf(state))?.question.examined.at ?? this.startedAt,
-        this.defaults,
-        rules.get(idOf(state)),
-        orders.get(idOf(state)),
-      ),
-    )
-    // A request from before the export in format 1 can still arrive, and would leave no receipt.
-    const older = states.filter((state) => hasOlderEdits(state) && !this.answers.has(idOf(state)))
-    const compare = [
-      ...older.map((state) => unchangedSince(state, examinedAt)),
-      ...[...this.answers.values()]
-        .filter(({ edits }) => !continuesValue(edits))
-        .map(({ question, edits }) => unchangedSince(edits, question.examined.at)),
-    ]
     const { core, deadlineMs, signal } = call
+    await this.settleDoubts(call, doubtsAll)
+    await this.checkAnswers(call)
+    const states = [...this.open.values()]
+    if (states.length === 0) return true
+    const clusterVersion = { number: core.dispatcher.routes.clusterVersion }
+    const mayKeep = hasFeature({ clusterVersion }, 'receiptsOnlyWrites')
+    const documents = states.filter(({ local }) => local.value?.type === 'json')
+    const ruled = (await readStoredRules(call, documents)).map((stored, at) => {
+      return { state: documents[at]!, stored, rules: withCounters(documents[at]!, stored) }
+    })
+    const orders = await findOrders(call, ruled)
+    const rules = new Map(ruled.map((each) => [each.state, each.rules]))
+    const then = states.map((state) => {
+      // The store would lower a future date to its own time, after the session's next edit.
+      const latest = this.answers.get(idOf(state))?.question.examined.at ?? this.startedAt
+      const date = Math.min(state.log.at(-1)!.date, latest)
+      return writeOf(state, date, mayKeep, rules.get(state), orders.get(idOf(state)))
+    })
     const timeoutMs = deadlineMs - core.dispatcher.nowMs()
     if (timeoutMs < 1)
       throw new RingKvError('DEADLINE', 'the timeout ran out before the edits were sent')
     const options = { timeoutMs, contexts: true, ...(signal && { signal }) }
-    let outdated = older.map(idOf)
     try {
-      const response = await transactOnce(core, { compare, then }, options, undefined, reservation)
-      if (response.succeeded) {
-        this.settleSent(states, response)
-        return true
-      }
+      this.settleSent(states, await transactOnce(core, { then }, options, undefined, reservation))
+      return true
     } catch (error) {
-      if (isConflict(error) || hasCode(error, 'ALREADY_STORED')) await this.checkAnswers(call)
-      outdated = outdatedKeys(error, orders)
+      const outdated = outdatedKeys(error, orders)
       if (outdated.length === 0) throw error
+      for (const id of outdated) this.contended.add(id)
+      return false
     }
-    for (const id of outdated) this.contended.add(id)
-    return false
   }
 
-  /** Throws a conflict for the keys that have changed since their question. */
+  /**
+   * Drops the answers whose edits have been stored or discarded since the question.
+   * @throws RingKvError CONFLICT if a commit has stored some of them, or all with another result
+   */
   private async checkAnswers(call: Call): Promise<void> {
-    const asked = [...this.answers.values()].map(({ question }) => question)
-    if (asked.length === 0) return
-    const heads = await readVersions(
-      call,
-      asked.map(({ state }) => state),
-      await beginSnapshot(call),
-    )
-    const outdated = asked.filter(({ state, examined: { head } }) => {
-      const { timestamp, expiry } = heads.get(idOf(state))!
-      return timestamp !== head.timestamp || expiry !== head.expiry
+    const lapsed = [...this.answers].filter(([id, { edits }]) => this.open.get(id) !== edits)
+    if (lapsed.length === 0) return
+    const states = lapsed.map(([, { question }]) => question.state)
+    const found = await examine(call, states, await beginSnapshot(call))
+    const overtaken = lapsed.flatMap(([id, { question, edits }]) => {
+      this.answers.delete(id)
+      const { receipts, head } = found.get(id)!
+      const rest = settled(question.state, receipts)
+      const isMet = rest.log.length === 0 && isSameValue(head.value, edits.local.value)
+      return rest === question.state || isMet ? [] : question.conflict
     })
-    if (outdated.length > 0)
-      throw conflictError(
-        outdated.map(({ conflict }) => conflict),
-        'conflict with what is stored',
-      )
+    if (overtaken.length > 0)
+      throw conflictError(overtaken, 'were committed by another call, so the answer is not stored')
   }
 
-  /** Returns the timestamp of the snapshot that it has read, if it needed one. */
-  private async settleDoubts(call: Call, doubtsAll: boolean): Promise<number> {
-    // The receipts of an answered key cannot change unless the key does.
+  private async settleDoubts(call: Call, doubtsAll: boolean): Promise<void> {
     const doubted = [...this.open.values()].filter(
       (state) =>
-        !this.answers.has(idOf(state)) &&
-        (doubtsAll ||
-          state.inDoubt > 0 ||
-          hasOlderEdits(state) ||
-          hasOutlivedReceipts(call, state)),
+        doubtsAll || state.inDoubt > 0 || hasOlderEdits(state) || hasOutlivedReceipts(call, state),
     )
     const at = doubted.some(hasOlderEdits) ? await beginSnapshot(call) : 0
     const unknown: KeyState[] = []
@@ -288,22 +232,16 @@ export class OfflineCommit {
       if (isIncomplete && this.open.has(id)) unknown.push(this.open.get(id)!)
     }
     if (unknown.length > 0) throw receiptExpired(unknown)
-    return at
   }
 
   private settleSent(states: readonly KeyState[], response: OneShotResult): void {
     states.forEach((state, at) => {
       const result = response.results?.[at]
       const written = result?.kind === 'written' ? result : undefined
-      const id = idOf(state)
-      const { writer, sequence } = this.open.get(id)!.log.at(-1)!
+      const { writer, sequence } = state.log.at(-1)!
       const { timestamp } = written ?? response
       const receipt = { sequence, timestamp, outcome: written?.outcome }
-      this.settle(id, new Map([[writer, receipt]]), written ?? {})
-      if (!this.answers.has(id)) return
-      const base = { ...state.base, ownAt: timestamp, createdBy: timestamp }
-      const answered = withoutFirst({ ...state, base }, state.log.length)
-      this.stored.set(id, { state: answered, result: written ?? {}, isAsSent: true })
+      this.settle(idOf(state), new Map([[writer, receipt]]), written ?? {})
     })
   }
 
@@ -325,15 +263,6 @@ function idOfKey({ keyspace, keyBytes: bytes }: OfflineKey): string {
   return idOf({ keyspace, key: keyOfBytes(bytes) })
 }
 
-/** Under the policy `abort`, such a write needs no compare: it conflicts with any other version. */
-function continuesValue({ base, log, local }: KeyState): boolean {
-  return base.value !== undefined && local.value !== undefined && startOf(base, log) === 'same'
-}
-
-function unchangedSince({ keyspace, key }: KeyState, at: number): Compare {
-  return { keyspace, key: keyBytes(key), is: '<', timestamp: at + 1 }
-}
-
 /** The store's error does not name all keys. */
 function isBareExpiry(error: unknown): error is RingKvError {
   return hasCode(error, 'RECEIPT_EXPIRED') && error.details === undefined
@@ -349,27 +278,29 @@ function outdatedKeys(error: unknown, orders: ReadonlyMap<string, FoundOrder>): 
   })
 }
 
-/** @param open the edits that those of `state` stand for */
+/** @param mayKeep whether the cluster can store receipts alone */
 function writeOf(
   state: KeyState,
-  open: KeyState,
-  startedAt: number,
-  defaults: MergeOptions,
+  date: number,
+  mayKeep: boolean,
   documentRules: MergeRules | undefined,
   order: FoundOrder | undefined,
 ): AnyOperation & OfflineFields {
-  const { keyspace, key, base, log, local, options } = state
+  const { keyspace, key, base, log, local, replaced } = state
   const { value, expiry } = local
   const start = startOf(base, log)
   const tests = commitTestsOf(state)
-  // The store would lower a future date to its own time, which is after the session's next edit.
-  const date = Math.min(log.at(-1)!.date, startedAt)
+  const ids = { edits: rangesOf(state), date, since: sinceOf(state) }
+  const relative = !log.some(isOverwrite)
+  const isKept = replaced && relative && start === 'same' && hasValueOf(base, value)
+  if (isKept && mayKeep && tests.length === 0) {
+    const offline = { ...ids, receiptsOnly: true }
+    return { op: 'delete', keyspace, key: keyBytes(key), [OFFLINE_FIELDS]: { offline } }
+  }
   const offline = {
-    edits: rangesOf(open),
-    date,
-    since: sinceOf(state),
+    ...ids,
     start: STARTS[start],
-    relative: !log.some(isOverwrite),
+    relative,
     ...addedAtEnds(state),
     ownAt: base.ownAt,
     createdBy: base.createdBy,
@@ -379,8 +310,7 @@ function writeOf(
     ...(start === 'expired' ? undefined : baseOf(state, start === 'same')),
   }
   // More tests than a write can have are left to `redo`, if another writer has changed the key.
-  const onConflict =
-    tests.length > PATCH_STEPS_MAX ? 'abort' : (options.onConflict ?? defaults.onConflict)
+  const onConflict = tests.length > PATCH_STEPS_MAX ? 'abort' : policyOf(state)
   const target = {
     keyspace,
     key: keyBytes(key),
@@ -391,22 +321,30 @@ function writeOf(
   const fields = { offline, keepExpiry: start === 'same' && expiry === base.expiry }
   const put = { op: 'put', value: untypedValue(value), expiry, ...target } as const
   if (documentRules === undefined) {
-    const rule = (options.merge ?? defaults.merge)?.['']
+    const rule = optionsOf(state).merge['']
     const fits = rule !== undefined && rule === WHOLE_VALUE_RULES[value.type]
     return { ...put, ...(fits && { merge: { '': rule } }), [OFFLINE_FIELDS]: fields }
   }
   const editTimes = {
-    since: Math.min(log[0]!.date, date),
+    since: Math.min(editsOf(state)[0]!.date, date),
     fields: order?.fields.map((field) => ({ ...field, location: fromUtf8(field.location) })) ?? [],
   }
   const examinedAt = order?.timestamp ?? null
   return { ...put, merge: documentRules, [OFFLINE_FIELDS]: { ...fields, editTimes, examinedAt } }
 }
 
+/** An answer never wins by `lww`, and one that deletes conflicts with any later version. */
+function policyOf(state: KeyState): Policy | undefined {
+  const { onConflict = state.replaced?.policy } = optionsOf(state)
+  if (state.replaced === undefined) return onConflict
+  return state.local.value === undefined ? 'abort' : onConflict === 'lww' ? 'auto' : onConflict
+}
+
 /** Equal elements can hide from a diff where they were added, so the write says it. */
 function addedAtEnds({ log }: KeyState): { prepended: number; appended: number } | undefined {
   const counts = { prepend: 0, append: 0 }
   for (const edit of log) {
+    if (edit.op === 'keep') continue
     if ((edit.op !== 'prepend' && edit.op !== 'append') || edit.followsExpiry) return undefined
     if (!edit.older?.isInBase) counts[edit.op] += edit.elements.length
   }
@@ -420,9 +358,9 @@ function baseOf({ base, local }: KeyState, isContinued: boolean): OfflineBase {
   return { baseSplice, baseDigest: Buffer.from(base.digest, 'hex') }
 }
 
-function rangesOf({ log }: KeyState): wire.EditRange.$Properties[] {
+function rangesOf(state: KeyState): wire.EditRange.$Properties[] {
   const ranges = new Map<string, { first: number; last: number }>()
-  for (const { writer, sequence } of log)
+  for (const { writer, sequence } of editsOf(state))
     ranges.set(writer, { first: ranges.get(writer)?.first ?? sequence, last: sequence })
   return [...ranges].map(([writer, range]) => ({ writer: Buffer.from(writer, 'hex'), ...range }))
 }

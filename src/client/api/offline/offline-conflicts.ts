@@ -1,8 +1,8 @@
 /**
  * What `redo` and the option `resolve` of a commit have in common: they examine the stored version
- * of a key and its receipts in one snapshot, and try to redo the edits on it.
+ * of a key and its receipts in one snapshot, and explain why the edits do not merge with it.
  */
-import { rejectionError, RingKvError } from '../../../base/errors.ts'
+import { rejectionError, type RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import { fromUtf8 } from '../../../versions/json/text.ts'
 import type { ConflictingField } from '../../../versions/version.ts'
@@ -13,30 +13,27 @@ import {
   type ConflictSide,
 } from '../../wire/conflicts.ts'
 import type { ConflictDetails } from '../../wire/errors.ts'
+import type { Seen } from './offline-answers.ts'
 import { readVersions, type Call } from './offline-fetch.ts'
 import {
   clockOf,
   idOf,
   NO_BASE,
   ownValue,
-  settled,
   type Base,
   type KeyState,
   type Receipts,
 } from './offline-log.ts'
 import { findOrder } from './offline-order.ts'
-import { redone } from './offline-redo.ts'
-import { readRedoRules, Refusal, type RedoRules } from './offline-rules.ts'
-import { offlineKey, readEvidence } from './offline-settle.ts'
+import { recreationOf } from './offline-redo.ts'
+import { readKeyRules, settingsOf, type Refusal } from './offline-rules.ts'
+import { offlineKey, readEvidence, settled } from './offline-settle.ts'
 
 /** What the store has of one key at the snapshot `at`. */
-export interface Examined {
-  readonly at: number
-  readonly head: Base
+export interface Examined extends Seen {
   readonly receipts: Receipts
   /** The edits that the receipts do not cover may be stored all the same. */
   readonly mayBeStored: boolean
-  readonly rules: RedoRules
 }
 
 /** Returns an entry for each key, by `idOf`. */
@@ -45,42 +42,31 @@ export async function examine(
   states: readonly KeyState[],
   at: number,
 ): Promise<Map<string, Examined>> {
-  const heads = await readVersions(call, states, at)
+  const heads = await readVersions(call, states, at, true)
   const evidence = await readEvidence(call, states, at, heads)
   const rest = states.map((state) => settled(state, evidence.get(idOf(state))!.receipts))
-  const allRules = await readRedoRules(call, rest, heads)
+  const allRules = await readKeyRules(call, states)
   const found = rest.map(async (state, index): Promise<[string, Examined]> => {
     const id = idOf(state)
     const { receipts, isIncomplete } = evidence.get(id)!
     const [head, given] = [heads.get(id)!, allRules[index]!]
-    const { fields } = await findOrder(call, state, given.paths, head, at)
+    const { paths } = settingsOf(state, { ...given, fields: [] })
+    const { fields } = await findOrder(call, state, paths, head, at)
     const mayBeStored = isIncomplete && state.log.length > 0
     return [id, { at, head, receipts, mayBeStored, rules: { ...given, fields } }]
   })
   return new Map(await Promise.all(found))
 }
 
-/** The redone edits, or why there are none. */
-export function tryRedo(
-  state: KeyState,
-  { head, at, rules }: Examined,
-): KeyState | Refusal | RingKvError {
-  try {
-    return redone(state, head, at, rules)
-  } catch (error) {
-    if (error instanceof Refusal || error instanceof RingKvError) return error
-    throw error
-  }
-}
-
 /** The explanation of a conflict that the session has found itself. */
 export function conflictOf(
   state: KeyState,
   { head, at }: Examined,
-  { reason, detail }: Pick<Refusal, 'reason' | 'detail'>,
+  { reason, detail }: Refusal,
   actor: string,
 ): Conflict {
   const { base, local } = state
+  const recreatedAt = recreationOf(base, head)
   return {
     ...offlineKey(state),
     relation: 'CONCURRENT',
@@ -93,6 +79,7 @@ export function conflictOf(
     base: base.value === undefined || base.digest !== undefined ? undefined : sideOf(base),
     theirs: head.timestamp === 0 ? undefined : sideOf(head),
     mine: sideOf({ ...NO_BASE, value: local.value, timestamp: at, author: actor }),
+    ...(recreatedAt && { recreatedAt }),
     newestContext: new Uint8Array(head.context),
   }
 }

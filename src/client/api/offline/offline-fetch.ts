@@ -10,6 +10,7 @@ import type { ClientCore } from '../client-core.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
 import { inParts, KEYS_PER_REQUEST } from '../writes/batch.ts'
 import {
+  editsOf,
   idOf,
   sinceOf,
   type Base,
@@ -54,11 +55,13 @@ export async function readVersions(
   call: Call,
   names: readonly KeyName[],
   at: number,
+  withCreation = false,
 ): Promise<Map<string, Base>> {
   const found = new Map<string, Base>()
   await inRequests(names, (part) => {
     const keys = part.map(({ key }) => keyBytes(key))
-    const request = { batchGet: { keyspace: part[0]!.keyspace, keys, at, contextIfMissing: true } }
+    const { keyspace } = part[0]!
+    const request = { batchGet: { keyspace, keys, at, contextIfMissing: true, withCreation } }
     return read(call, request, part[0], ({ batchGet }) => {
       part.forEach((name, index) => found.set(idOf(name), baseOf(batchGet?.rows?.[index] ?? {})))
     })
@@ -88,7 +91,10 @@ export async function readReceipts(
     ]),
   )
   const wanted = states.flatMap((state) =>
-    [...new Set(state.log.map(({ writer }) => writer))].map((writer) => ({ ...state, writer })),
+    [...new Set(editsOf(state).map(({ writer }) => writer))].map((writer) => ({
+      ...state,
+      writer,
+    })),
   )
   /** Keys that were never fetched, with edits that may be older than their keyspace. */
   const early: KeyName[] = []
@@ -160,5 +166,6 @@ function baseOf(row: WireRow): Base {
     ownAt: 0,
     createdBy: timestamp,
     author: row.author || undefined,
+    createdAt: row.createdAt || undefined,
   }
 }

@@ -5,7 +5,6 @@
  * a corrupt file cannot produce edits that were never made.
  */
 import * as z from 'zod'
-import { unreachable } from '../../../base/assert.ts'
 import { MalformedBytes } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, keyText } from '../../../base/ids.ts'
@@ -22,7 +21,14 @@ import type { Scalar, Value } from '../../../versions/value.ts'
 import { isWellFormedValue } from '../../../versions/value-codec.ts'
 import { POLICIES } from '../../../versions/version.ts'
 import type { OfflineClockState } from './offline-clock.ts'
-import { idOf, replay, type Contents, type KeyState, type LoggedEdit } from './offline-log.ts'
+import {
+  idOf,
+  isSameEdit,
+  replay,
+  type Contents,
+  type KeyState,
+  type LoggedEdit,
+} from './offline-log.ts'
 import { fromOlderKey } from './offline-older-exports.ts'
 import { LIST_EDITS } from '../../../versions/edit.ts'
 
@@ -87,7 +93,8 @@ function makeSchema() {
     .enum(POLICIES as [string, ...string[]])
     .nullish()
     .transform((policy) => POLICIES.find((known) => known === policy))
-  const merge = z.custom<MergeRules>(areRules, 'invalid merge rules').optional()
+  const rules = z.custom<MergeRules>(areRules, 'invalid merge rules')
+  const merge = rules.optional()
   const name = { keyspace: z.string(), key: base64.transform(keyOfBytes) }
   const version = { timestamp: count, value: absentOr, context: base64, expiry: count }
   const session = {
@@ -117,8 +124,8 @@ function makeSchema() {
       ...logged,
     })
     .refine((one) => [one.value, one.delta, one.digest].filter(Boolean).length === 1)
-  const key = z.strictObject({
-    ...name,
+  const keep = z.strictObject({ op: z.literal('keep'), ...logged })
+  const edits = {
     base: z.strictObject({
       ...version,
       digest,
@@ -127,7 +134,13 @@ function makeSchema() {
       author: z.string().optional(),
       isExpiryUnseen: flag,
     }),
-    log: z.array(z.discriminatedUnion('op', [put, ...relative(logged)])),
+    log: z.array(z.discriminatedUnion('op', [put, keep, ...relative(logged)])),
+  }
+  const replaced = z.strictObject({ ...edits, stored: rules, policy: z.enum(POLICIES) })
+  const key = z.strictObject({
+    ...name,
+    ...edits,
+    replaced: z.array(replaced).optional(),
     options: z.strictObject({ onConflict, merge, lacksKeyspace: flag }),
     tried: z.strictObject({ onConflict, merge }).optional(),
   })
@@ -212,19 +225,33 @@ export function fromJson(text: string, named?: string): OfflineState {
           const lacksKeyspace = own === '' && older.edit && keyspaceName(older.keyspace) === ''
           return {
             ...state,
+            replaced: undefined,
             options: { ...state.options, ...(lacksKeyspace && { lacksKeyspace }) },
           }
         })
   const keys = new Map<string, KeyState>()
   for (const each of given) {
     const moves = each.options.lacksKeyspace === true && keyspace !== ''
-    const state = {
+    const shared = {
       ...each,
       keyspace: moves ? keyspace : canonicalKeyspace(each.keyspace),
       options: moves ? { ...each.options, lacksKeyspace: undefined } : each.options,
-      local: localOf(each),
-      inDoubt: each.log.length,
     }
+    const stateOf = (
+      { base, log }: Pick<KeyState, 'base' | 'log'>,
+      replaced: KeyState['replaced'],
+    ): KeyState => {
+      const [first, last] = [log[0], replaced?.state.log.at(-1)]
+      if (replaced && !(first && last && isSameEdit(first, last)))
+        throw damaged(`the edits of "${keyText(each.key)}" do not fit`)
+      const local = localOf({ key: each.key, base, log })
+      return { ...shared, base, log, local, inDoubt: log.length, replaced }
+    }
+    const replaced = each.replaced?.reduceRight<KeyState['replaced']>(
+      (inner, { stored, policy, ...edits }) => ({ state: stateOf(edits, inner), stored, policy }),
+      undefined,
+    )
+    const state = stateOf(each, replaced)
     // One key can appear under two names of its keyspace.
     if (!keys.get(idOf(state))?.log.length) keys.set(idOf(state), state)
     else if (state.log.length > 0)
@@ -257,20 +284,31 @@ type Exported = Extract<z.input<ReturnType<typeof makeSchema>>, { format: typeof
 type KeyJson = Exported['keys'][number]
 
 /** Members have a fixed order, so that an import exports the same text. */
-function keyJson({ keyspace, key, base, log, options, tried }: KeyState): KeyJson {
-  const { timestamp, expiry, digest, ownAt, createdBy, author, isExpiryUnseen } = base
-  const [value, context] = [valueJson(base.value), base64Of(base.context)]
+function keyJson(state: KeyState): KeyJson {
+  const { keyspace, key, options, tried } = state
   const { onConflict, merge, lacksKeyspace } = options
+  const replaced: NonNullable<KeyJson['replaced']> = []
+  for (let each = state.replaced; each !== undefined; each = each.state.replaced)
+    replaced.push({ ...editsJson(each.state), stored: each.stored, policy: each.policy })
   return {
     keyspace,
     key: base64Of(keyBytes(key)),
-    base: { timestamp, context, value, digest, expiry, ownAt, createdBy, author, isExpiryUnseen },
-    log: log.map(editJson),
+    ...editsJson(state),
+    ...(replaced.length > 0 && { replaced }),
     options: { onConflict, merge, lacksKeyspace },
     tried: (tried?.onConflict ?? tried?.merge) && {
       onConflict: tried.onConflict,
       merge: tried.merge,
     },
+  }
+}
+
+function editsJson({ base, log }: KeyState): Pick<KeyJson, 'base' | 'log'> {
+  const { timestamp, expiry, digest, ownAt, createdBy, author, isExpiryUnseen } = base
+  const [value, context] = [base.value ? valueJson(base.value) : null, base64Of(base.context)]
+  return {
+    base: { timestamp, context, value, digest, expiry, ownAt, createdBy, author, isExpiryUnseen },
+    log: log.map(editJson),
   }
 }
 
@@ -283,6 +321,7 @@ function editJson(edit: LoggedEdit): KeyJson['log'][number] {
       return { op, value: value && valueJson(value), delta, expiry, ttl, ...id }
     }
     case 'delete':
+    case 'keep':
       return { op: edit.op, ...id }
     case 'increment':
       return { op: edit.op, by: edit.by.toString(), ...id }
@@ -291,27 +330,15 @@ function editJson(edit: LoggedEdit): KeyJson['log'][number] {
     case 'mergePatch':
       return { op: edit.op, patch: fromUtf8(edit.patch.value), ...id }
     default:
-      return { op: edit.op, elements: edit.elements.map(scalarJson), ...id }
+      return { op: edit.op, elements: edit.elements.map(valueJson), ...id }
   }
 }
 
-function valueJson(found: Value | undefined): object | null {
-  if (found === undefined) return null
+function valueJson(found: Value): object {
   if (found.type === 'json') return { json: fromUtf8(found.value) }
-  return found.type === 'list' ? { list: found.value.map(scalarJson) } : scalarJson(found)
-}
-
-function scalarJson(found: Scalar): object {
-  switch (found.type) {
-    case 'int':
-      return { int: found.value.toString() }
-    case 'string':
-      return { string: found.value }
-    case 'bytes':
-      return { bytes: base64Of(found.value) }
-    default:
-      return unreachable(found)
-  }
+  if (found.type === 'list') return { list: found.value.map(valueJson) }
+  if (found.type === 'bytes') return { bytes: base64Of(found.value) }
+  return { [found.type]: String(found.value satisfies bigint | string) }
 }
 
 function base64Of(bytes: Uint8Array): string {

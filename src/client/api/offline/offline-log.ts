@@ -14,14 +14,14 @@
  * right base for a merge: the stored value has its edits, and the local value adds only the others.
  *
  * A copy of the session may have committed any prefix of the log, so a put or delete does not
- * remove the edits before it.
+ * remove the edits before it, and neither does a redo (offline-answers.ts).
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { keyText, type Key } from '../../../base/ids.ts'
 import { peekContext } from '../../../versions/context.ts'
 import type { Edit } from '../../../versions/edit.ts'
 import { hasPassed } from '../../../versions/expiry.ts'
-import { digestOf } from '../../../versions/offline-base.ts'
+import { DIGEST_BYTES, digestOf } from '../../../versions/offline-base.ts'
 import { valueBytes, valuesEqual } from '../../../versions/value-codec.ts'
 import type { Value } from '../../../versions/value.ts'
 import { EMPTY_CLOCK } from '../../../versions/vector-clock.ts'
@@ -61,6 +61,8 @@ export interface Base extends Contents {
   readonly author?: string | undefined
   /** Another writer has set the expiry, and the program has not fetched the key since. */
   readonly isExpiryUnseen?: true | undefined
+  /** When the value of a stored version was created, if the store has said so. Not exported. */
+  readonly createdAt?: number | undefined
 }
 
 /** It has either `value`, or `delta` against the value before it, or the `digest` of its edit. */
@@ -74,7 +76,8 @@ export interface Put {
   readonly ttl?: number | undefined
 }
 
-export type Operation = Put | { readonly op: 'delete' } | Edit
+/** `keep` is the edit of an answer that changes nothing. */
+export type Operation = Put | { readonly op: 'delete' } | { readonly op: 'keep' } | Edit
 
 /** A moment in this process, in microseconds: by the wall clock, and by one that cannot be set. */
 export interface Moment {
@@ -119,8 +122,18 @@ export interface KeyState extends KeyName {
   readonly options: LogOptions
   /** The number of leading edits that a commit may have stored. */
   readonly inDoubt: number
-  /** The options of the last commit that failed, for `redo`. */
+  /** The options of the last commit, which `redo` uses too. */
   readonly tried?: MergeOptions | undefined
+  /** Set if the log begins with an answer: the edits that it stands for. */
+  readonly replaced?: (KeyRules & { readonly state: KeyState }) | undefined
+}
+
+/** What the cluster applies to a key. */
+export interface KeyRules {
+  /** Those of its collection. */
+  readonly stored: MergeRules
+  /** That of its keyspace. */
+  readonly policy: Policy
 }
 
 /** The last commit that stored edits of one key by one writer. */
@@ -134,6 +147,9 @@ export interface Receipt {
 export type Receipts = ReadonlyMap<string, Receipt>
 
 const NO_CONTENTS: Contents = { value: undefined, expiry: 0 }
+
+/** It matches no value. */
+export const UNKNOWN_DIGEST = '00'.repeat(DIGEST_BYTES)
 
 /** The base of a key that was not read. */
 export const NO_BASE: Base = {
@@ -159,21 +175,15 @@ export function following(base: Base, head: Base): Base {
   return { ...head, isExpiryUnseen: isUnseen || undefined }
 }
 
-/** Moves the edits that the receipts cover into the base. */
-export function settled(state: KeyState, receipts: Receipts): KeyState {
-  const { base, log } = state
-  const covering = log.map(({ writer, sequence }) => {
-    const receipt = receipts.get(writer)
-    return receipt !== undefined && receipt.sequence >= sequence ? receipt : undefined
-  })
-  // Whoever stored an edit had stored or discarded those before it.
-  const count = covering.findLastIndex((receipt) => receipt !== undefined) + 1
-  if (count === 0) return state
-  const stored = log.slice(0, count)
-  const ownAt = covering.reduce((last, receipt) => Math.max(last, receipt?.timestamp ?? 0), 0)
-  const hasCreated = !hasValue(base) || startOf(base, stored) !== 'same'
-  const createdBy = hasCreated ? ownAt : base.createdBy
-  return withoutFirst({ ...state, base: { ...base, ownAt, createdBy } }, count)
+/** Those of the edits, or else those of the last commit. */
+export function optionsOf({ options, tried }: KeyState): MergeOptions & { merge: MergeRules } {
+  const merge = options.merge ?? tried?.merge ?? {}
+  return { onConflict: options.onConflict ?? tried?.onConflict, merge }
+}
+
+/** The edits that an answer stands for, followed by the log. */
+export function editsOf({ log, replaced }: KeyState): readonly LoggedEdit[] {
+  return replaced ? [...editsOf(replaced.state), ...log] : log
 }
 
 /** Drops the first `count` edits. The others were made on their result, which becomes the base. */
@@ -184,7 +194,7 @@ export function withoutFirst(state: KeyState, count: number): KeyState {
   const next = { ...base, value, expiry, digest }
   if (count === log.length) return unedited(state, next)
   const inDoubt = Math.max(0, state.inDoubt - count)
-  return { ...state, base: next, log: log.slice(count), inDoubt }
+  return { ...state, base: next, log: log.slice(count), inDoubt, replaced: undefined }
 }
 
 /**
@@ -204,6 +214,7 @@ export function appended(state: KeyState, edit: LoggedEdit): KeyState {
 /** The contents after one more edit. */
 export function after(key: Key, given: Contents, edit: LoggedEdit): Contents {
   if (edit.op === 'delete') return NO_CONTENTS
+  if (edit.op === 'keep') return given
   const before = edit.followsExpiry ? NO_CONTENTS : given
   const expiry = (edit.op === 'put' ? edit.expiry : undefined) ?? before.expiry
   if (edit.digest !== undefined || edit.older?.isInBase)
@@ -270,8 +281,16 @@ export function isOverwrite({ op }: Operation): boolean {
   return op === 'put' || op === 'delete'
 }
 
+export function isSameEdit(a: LoggedEdit, b: LoggedEdit): boolean {
+  return a.writer === b.writer && a.sequence === b.sequence
+}
+
 export function isSameValue(a: Value | undefined, b: Value | undefined): boolean {
   return a && b ? valuesEqual(a, b) : a === b
+}
+
+export function hasValueOf({ value, digest }: Contents, other: Value | undefined): boolean {
+  return digest ? other !== undefined && digestText(other) === digest : isSameValue(value, other)
 }
 
 export function clockOf({ context }: Base): VectorClock {
@@ -294,7 +313,7 @@ export function copyOf<Typed extends Value>(value: Typed): Typed {
   return value.type === 'bytes' ? { ...value, value: new Uint8Array(value.value) } : value
 }
 
-function hasValue({ value, digest }: Contents): boolean {
+export function hasValue({ value, digest }: Contents): boolean {
   return value !== undefined || digest !== undefined
 }
 
@@ -336,7 +355,7 @@ function withDigests({ key, base, log }: KeyState): readonly LoggedEdit[] {
 }
 
 /** A put of the whole `value`, with the identity and the dates of `edit`. */
-export function withValue(edit: LoggedEdit, value: Value | undefined): LoggedEdit & Put {
+function withValue(edit: LoggedEdit, value: Value | undefined): LoggedEdit & Put {
   const { writer, sequence, date, since, made, followsExpiry, older } = edit
   const { expiry, ttl } = edit.op === 'put' ? edit : ({} as Partial<Put>)
   const id = { writer, sequence, date, since, made }

@@ -13,7 +13,6 @@
 import { createHash } from 'node:crypto'
 import { RingKvError } from '../../../base/errors.ts'
 import { WRITER_BYTES } from '../../../model/receipts.ts'
-import { DIGEST_BYTES } from '../../../versions/offline-base.ts'
 import { valueBytes } from '../../../versions/value-codec.ts'
 import { counterOf } from '../../../versions/vector-clock.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
@@ -23,6 +22,7 @@ import {
   clockOf,
   isSameValue,
   replay,
+  UNKNOWN_DIGEST,
   type Base,
   type Contents,
   type KeyState,
@@ -35,9 +35,6 @@ import {
 /** The search of a key's history ends after this many versions, or bytes of values. */
 const VERSIONS_MAX = 1_000
 const HISTORY_BYTES_MAX = 16 << 20
-
-/** It matches no value. */
-const UNKNOWN_DIGEST = '00'.repeat(DIGEST_BYTES)
 
 type OlderOperation = (Operation | { readonly op: 'expire' }) & {
   readonly date: number

@@ -3,7 +3,6 @@
  * own edits, and the key's history has those of the others. A field whose order stays unknown is
  * left out, and the store then reports a conflict for it.
  */
-import { hasCode } from '../../../base/errors.ts'
 import { slicesOf } from '../../../base/iterators.ts'
 import {
   EDIT_TIMES_BYTES_MAX,
@@ -23,8 +22,17 @@ import { EMPTY_CLOCK, greatestCounter } from '../../../versions/vector-clock.ts'
 import type { MergeRules } from '../options/options.ts'
 import { beginSnapshot, readVersions, type Call } from './offline-fetch.ts'
 import { HistoryReader, type PastVersion } from './offline-history.ts'
-import { after, clockOf, idOf, type Base, type Contents, type KeyState } from './offline-log.ts'
-import { mergeLocally, pathsOf } from './offline-rules.ts'
+import {
+  after,
+  clockOf,
+  editsOf,
+  idOf,
+  type Base,
+  type Contents,
+  type KeyState,
+} from './offline-log.ts'
+import { pathsOf } from './offline-patches.ts'
+import { mergeLocally } from './offline-rules.ts'
 
 /** The search of one key's history ends after this many versions, or bytes of documents. */
 const VERSIONS_MAX = 10_000
@@ -59,19 +67,16 @@ export async function findOrders(
   call: Call,
   edits: readonly RuledEdit[],
 ): Promise<Map<string, FoundOrder>> {
-  const ruled = edits.filter(({ rules, stored }) =>
-    Object.values({ ...stored, ...rules }).includes('lww'),
+  // An answer gets no order, so it conflicts if such a field has changed again.
+  const ruled = edits.filter(
+    ({ state, rules, stored }) =>
+      !state.replaced && Object.values({ ...stored, ...rules }).includes('lww'),
   )
   const orders = new Map<string, FoundOrder>()
   if (ruled.length === 0) return orders
   const targets = ruled.map(({ state }) => state)
   const at = await beginSnapshot(call)
-  const heads = await readVersions(call, targets, at).catch((error: unknown) => {
-    // A user who may only write can still commit an edit that needs no order.
-    if (hasCode(error, 'PERMISSION_DENIED')) return undefined
-    throw error
-  })
-  if (heads === undefined) return orders
+  const heads = await readVersions(call, targets, at)
   for (const some of slicesOf(ruled, KEYS_AT_ONCE)) {
     const searches = some.map(async ({ state, rules, stored }) => {
       const id = idOf(state)
@@ -113,8 +118,8 @@ export async function findOrder(
 /** Runs the merge that the store will run, and notes the fields that it asks about. */
 function contestedFields(state: KeyState, paths: readonly PathRule[], head: Base): Contested[] {
   const fields: Contested[] = []
-  const rules = { text: false, paths, fields: [] }
-  mergeLocally(state.base.value, head.value, state.local.value, rules, {
+  const rules = { policy: 'auto', paths, fields: [] } as const
+  mergeLocally(state, head, rules, {
     fieldOrder: {
       covers: () => true,
       laterSide(location, theirs, unchanged) {
@@ -128,16 +133,19 @@ function contestedFields(state: KeyState, paths: readonly PathRule[], head: Base
 
 /** When the log last changed each field. `now` is the cluster's time, which no edit is after. */
 function myChanges(
-  { key, base, log }: KeyState,
+  state: KeyState,
   fields: readonly Contested[],
   now: number,
 ): Map<Contested, TimeSpan> {
+  const { key, base, log, replaced } = state
   const spans = new Map<Contested, TimeSpan>()
   if (fields.length === 0) return spans
   let contents: Contents = base
   let text = textOf(base.value)
+  // An answer does not tell which of its edits has changed a field.
+  const earliest = replaced ? editsOf(state)[0]!.date : Infinity
   /** The first of the edits since the last value that is known. */
-  let from = Infinity
+  let from = earliest
   for (const edit of log) {
     const to = Math.min(edit.date, now)
     from = Math.min(from, to)
@@ -147,7 +155,7 @@ function myChanges(
     changes.before({ from, to }, text)
     for (const [field, span] of changes.spans) spans.set(field, span)
     text = textOf(contents.value)
-    from = Infinity
+    from = earliest
   }
   return spans
 }

@@ -1,7 +1,6 @@
 /**
  * The option `resolve` of a commit: the question about a key that conflicts, and the write that an
- * answer becomes. That write is an edit of the version that the function saw, and is stored only on
- * that version. It has the identities of the edits that it replaces, so their receipts cover it.
+ * answer becomes: an edit of the version that the function saw (offline-answers.ts).
  */
 import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid } from '../../../base/errors.ts'
@@ -12,18 +11,23 @@ import type { ConflictReason } from '../../../versions/version.ts'
 import type { Conflict, ConflictField } from '../../wire/conflicts.ts'
 import { checkTexts, typedValue, type AnyValue, type AnyValueInput } from '../../wire/values.ts'
 import type { DurationInput } from '../../wire/times.ts'
+import { checkObject, KnownKeys } from '../options/known-keys.ts'
+import { flagOf } from '../options/options.ts'
 import { expiryAfter } from '../writes/operations.ts'
-import { tryRedo, type Examined } from './offline-conflicts.ts'
+import { answered } from './offline-answers.ts'
+import type { Examined } from './offline-conflicts.ts'
 import {
-  appended,
   clockOf,
   copyOf,
+  digestText,
   following,
+  NO_BASE,
   ownValue,
-  unedited,
+  type Base,
   type KeyState,
   type Operation,
 } from './offline-log.ts'
+import { recreationOf, redone } from './offline-redo.ts'
 import { offlineKey, type OfflineKey } from './offline-settle.ts'
 
 /** The `base` of an `OfflineConflict` if the session does not have it. */
@@ -57,7 +61,7 @@ export interface OfflineConflict<V = AnyValue> extends OfflineKey {
  *
  * - `put`: this value, with the TTL `ttlMs`, or else that of a pending put, or else the stored one.
  * - `delete`: no value.
- * - `theirs`: the stored value.
+ * - `theirs`: whatever is stored. The key gets no new version.
  * - `redo`: the result of `session.redo`, with its option `force`. If that fails, like `later`.
  * - `later`: undecided. The commit throws, and all edits stay pending.
  */
@@ -70,33 +74,32 @@ export type OfflineAnswer =
   | { readonly action: 'redo'; readonly force?: boolean }
   | { readonly action: 'delete' | 'theirs' | 'later' }
 
-const ANSWER_MEMBERS = new Map<unknown, readonly string[]>([
-  ['put', ['value', 'ttlMs']],
-  ['redo', ['force']],
-  ['delete', []],
-  ['theirs', []],
-  ['later', []],
-])
+const MEMBERS = {
+  put: { value: 1, ttlMs: 1 },
+  redo: { force: 1 },
+  delete: {},
+  theirs: {},
+  later: {},
+}
 
 /** The edits of one key that wait for an answer. */
 export class Question {
   readonly state: KeyState
   readonly examined: Examined
   readonly conflict: Conflict
-  private readonly redone: KeyState | undefined
 
   constructor(state: KeyState, examined: Examined, conflict: Conflict) {
     this.state = state
-    this.examined = examined
+    // Below cluster version 17, only a conflict tells of a new record.
+    const createdAt = examined.head.createdAt ?? conflict.recreatedAt
+    this.examined = { ...examined, head: { ...examined.head, createdAt } }
     this.conflict = conflict
-    const redone = tryRedo(state, examined)
-    this.redone = redone instanceof Error ? undefined : redone
   }
 
   /** The argument of the function, which may modify it. */
   shown(): OfflineConflict {
     const { base, local } = this.state
-    const { head, mayBeStored } = this.examined
+    const { at, head, mayBeStored } = this.examined
     const isKnown = base.digest === undefined && (base.context.length > 0 || base.ownAt > 0)
     return {
       ...offlineKey(this.state),
@@ -105,15 +108,9 @@ export class Question {
       mine: ownValue(local.value),
       reason: mayBeStored ? 'RECEIPT_EXPIRED' : this.conflict.reason,
       fields: this.conflict.fields ?? [],
-      recreatedAt: this.conflict.recreatedAt,
-      canRedo: this.redone !== undefined && !this.needsForce,
+      recreatedAt: recreationOf(base, head),
+      canRedo: this.redo(at, false) !== undefined,
     }
-  }
-
-  /** A redo may count the edits twice, or apply them to a document about something else. */
-  private get needsForce(): boolean {
-    const isAnother = this.conflict.recreatedAt !== undefined && this.state.base.value !== undefined
-    return this.examined.mayBeStored || (isAnother && this.examined.head.value?.type === 'json')
   }
 
   /**
@@ -121,36 +118,53 @@ export class Question {
    * @throws RingKvError INVALID_ARGUMENT
    */
   editsFor(answer: OfflineAnswer, now: number): KeyState | undefined {
-    const { state, redone } = this
-    const { head } = this.examined
+    const { state, examined } = this
     checkAnswer(answer, state)
-    if (answer.action === 'later') return undefined
-    if (answer.action === 'redo') {
-      if (redone === undefined || (this.needsForce && answer.force !== true)) return undefined
-      // Puts whose TTL has passed, before the question or during it, leave the stored value.
-      const { expiry } = redone.local
-      if (redone.log.length > 0 && (expiry === head.expiry || !hasPassed(expiry, now)))
-        return redone
+    switch (answer.action) {
+      case 'later':
+        return undefined
+      case 'theirs':
+        return this.withEdit({ op: 'keep' })
+      case 'delete':
+        return this.withEdit({ op: 'delete' }, asDigest(examined.head))
+      case 'put': {
+        const { value, ttlMs } = answer
+        checkTexts(value, state.key)
+        const expiry = ttlMs === undefined ? pendingExpiry(state, now) : expiryAfter(ttlMs, now)
+        return this.withEdit({ op: 'put', value: copyOf(typedValue(value)), expiry })
+      }
+      case 'redo': {
+        // Puts whose TTL has passed, before the question or during it, leave the stored value.
+        const edits = this.redo(now, flagOf('force', answer.force))
+        if (edits?.log.length === 0) return this.withEdit({ op: 'keep' })
+        return edits && { ...edits, replaced: { ...examined.rules, state } }
+      }
     }
-    if (answer.action !== 'put') {
-      const value = answer.action === 'delete' ? undefined : head.value
-      return this.withEdit(value ? { op: 'put', value } : { op: 'delete' })
-    }
-    const { value, ttlMs } = answer
-    checkTexts(value, state.key)
-    const expiry = ttlMs === undefined ? pendingExpiry(state, now) : expiryAfter(ttlMs, now)
-    return this.withEdit({ op: 'put', value: copyOf(typedValue(value)), expiry })
   }
 
-  private withEdit(operation: Operation): KeyState {
-    const { state } = this
-    const { head, at } = this.examined
-    const { writer, sequence, date: own } = state.log.at(-1)!
-    // Just after both sides, so that under `lww` an edit made during the question is later.
-    const date = Math.max(own, greatestCounter(clockOf(head)) + 1)
-    const start = unedited(state, following(state.base, head))
-    return appended(start, { ...operation, writer, sequence, date, since: at })
+  private redo(at: number, force: boolean): KeyState | undefined {
+    if (this.examined.mayBeStored && !force) return undefined
+    const result = redone(this.state, { ...this.examined, at }, force)
+    return 'log' in result ? result : undefined
   }
+
+  private withEdit(
+    operation: Operation,
+    head = following(this.state.base, this.examined.head),
+  ): KeyState {
+    const next = answered(this.state, { ...this.examined, head }, [operation])
+    // Just after both sides, so that under `lww` an edit made during the question is later.
+    const date = Math.max(next.log[0]!.date, greatestCounter(clockOf(this.examined.head)) + 1)
+    return { ...next, log: [{ ...next.log[0]!, date }] }
+  }
+}
+
+/**
+ * A base that names `head` only by its timestamp and digest, so that a delete is never larger than
+ * the write that it replaces.
+ */
+function asDigest({ value, timestamp }: Base): Base {
+  return { ...NO_BASE, digest: value && digestText(value), ownAt: timestamp, createdBy: timestamp }
 }
 
 /** The expiry that a pending put has set. If it has passed, its TTL starts again. */
@@ -161,17 +175,15 @@ function pendingExpiry({ local: { expiry }, log }: KeyState, now: number): numbe
 }
 
 /** A bare value is no answer, or a stored document could be taken for one. */
-function checkAnswer(answer: unknown, { key }: KeyState): void {
-  const { action, ...rest } = Object(answer) as Record<string, unknown>
-  const members = ANSWER_MEMBERS.get(action)
-  const isValid =
-    members !== undefined &&
-    Object.keys(rest).every((name) => members.includes(name)) &&
-    (action !== 'put' || rest.value !== undefined) &&
-    typeof (rest.force ?? false) === 'boolean'
-  if (isValid) return
-  throw invalid(
-    `the answer of resolve for "${keyText(key)}" must be { action: 'put', value }, or have only ` +
-      `the action 'delete', 'theirs', 'redo' or 'later', not ${describeTyped(answer)}`,
-  )
+function checkAnswer(answer: OfflineAnswer, { key }: KeyState): void {
+  const what = `the answer of resolve for "${keyText(key)}"`
+  const advice =
+    "return { action: 'put', value }, or the action 'delete', 'theirs', 'redo' or 'later'"
+  checkObject(what, answer)
+  const { action } = answer
+  if (!Object.hasOwn(MEMBERS, action))
+    throw invalid(`${what} has the action ${describeTyped(action)}: ${advice}`)
+  new KnownKeys<object>(what, { action, ...MEMBERS[action] }).require(answer)
+  if (action === 'put' && (answer.value as unknown) === undefined)
+    throw invalid(`${what} has no value: ${advice}`)
 }

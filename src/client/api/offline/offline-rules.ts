@@ -2,19 +2,17 @@
 import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
 import { NEWEST_RULES } from '../../../versions/evaluation-rules.ts'
 import { givenOrder, type OrderedField } from '../../../versions/json/field-order.ts'
-import { NEWER_RULES, parseRules, type PathRule } from '../../../versions/json/rules.ts'
+import { NEWER_RULES, type PathRule } from '../../../versions/json/rules.ts'
 import type { MergeResult } from '../../../versions/merge-result.ts'
-import { mergeValues, type MergeBase } from '../../../versions/merge.ts'
+import { mergeValues } from '../../../versions/merge.ts'
 import type { MergeRules as MergeSettings } from '../../../versions/types/type.ts'
-import type { Value } from '../../../versions/value.ts'
-import { greatestCounter } from '../../../versions/vector-clock.ts'
 import type { ConflictReason, ExplanationDetail, Policy } from '../../../versions/version.ts'
 import { decodeUsableRules } from '../options/document-options.ts'
 import { decodePolicy, type MergeRules } from '../options/options.ts'
 import type { KeyName } from '../transactions/wanted-keys.ts'
 import { read, type Call } from './offline-fetch.ts'
-import { clockOf, idOf, isOverwrite, type Base, type KeyState } from './offline-log.ts'
-import { withCounters } from './offline-patches.ts'
+import { optionsOf, type Base, type KeyRules, type KeyState } from './offline-log.ts'
+import { countersOf, pathsOf } from './offline-patches.ts'
 
 /** The stored rules of each key; none outside a collection. */
 export function readStoredRules(call: Call, keys: readonly KeyName[]): Promise<MergeRules[]> {
@@ -34,66 +32,56 @@ export function readStoredRules(call: Call, keys: readonly KeyName[]): Promise<M
   })
 }
 
-/** In the order of their precedence. */
-export function pathsOf(...all: MergeRules[]): PathRule[] {
-  return all.flatMap((rules) => parseRules(Object.entries(rules)))
-}
-
-/** How the commit of a key would merge it. */
-export interface RedoRules {
-  /** Whether strings merge line by line. */
-  readonly text: boolean
-  /** See `pathsOf`. */
-  readonly paths: readonly PathRule[]
+export interface RedoRules extends KeyRules {
   /** The fields with the rule `lww` whose order is known. */
   readonly fields: readonly OrderedField[]
-  /** False if the policy is `lww`, and the stored version may be the later edit. */
-  readonly mayWin: boolean
 }
 
-/** The session cannot combine its edits with the stored value without a guess. */
-export class Refusal extends Error {
-  readonly reason: ConflictReason
-  readonly detail: ExplanationDetail | undefined
-
-  constructor(reason: ConflictReason, detail?: ExplanationDetail) {
-    super(reason)
-    this.reason = reason
-    this.detail = detail
-  }
+/** How a commit would merge the edits of a key. */
+export interface Settings extends Pick<RedoRules, 'policy' | 'fields'> {
+  /** The rules of the edits and of their collection. */
+  readonly declared: readonly PathRule[]
+  /** Those, and one for each counter. */
+  readonly paths: readonly PathRule[]
 }
 
-/** The rules for each of `states`, without the order of fields. */
-export async function readRedoRules(
-  call: Call,
-  states: readonly KeyState[],
-  heads: ReadonlyMap<string, Base>,
-): Promise<RedoRules[]> {
-  const stored = await readStoredRules(call, states)
-  const found = states.map(async (state, at) => {
-    const { options, tried, local, log } = state
-    const assigns = local.value?.type === 'json' || log.some(isOverwrite)
-    const policy =
-      options.onConflict ?? tried?.onConflict ?? (assigns ? await readPolicy(call, state) : 'auto')
-    // A put may stand for patches before it, if the log has dropped their values.
-    const own = withCounters(state, options.merge ?? tried?.merge ?? {}, stored[at]!)
-    const isLater = (log.at(-1)?.date ?? 0) > greatestCounter(clockOf(heads.get(idOf(state))!))
-    const paths = pathsOf(own, stored[at]!)
-    return { text: policy === 'text', paths, fields: [], mayWin: policy !== 'lww' || isLater }
+export function settingsOf(state: KeyState, { stored, policy, fields }: RedoRules): Settings {
+  const { onConflict = policy, merge } = optionsOf(state)
+  const declared = pathsOf(merge, stored)
+  // The name `*` would make counters of other members too.
+  const counters = countersOf(state, declared).map(({ path }): PathRule => {
+    return { path, kind: path.includes('*') ? 'atomic' : 'counter', name: '' }
   })
-  return Promise.all(found)
+  return { policy: onConflict, fields, declared, paths: [...declared, ...counters] }
+}
+
+/** Why the session cannot combine its edits with the stored value without a guess. */
+export interface Refusal {
+  readonly reason: ConflictReason
+  readonly detail?: ExplanationDetail | undefined
+}
+
+/** The rules for each of `keys`. */
+export async function readKeyRules(call: Call, keys: readonly KeyName[]): Promise<KeyRules[]> {
+  const policies = new Map<string, Promise<Policy>>()
+  const [stored, ...all] = await Promise.all([
+    readStoredRules(call, keys),
+    ...keys.map((name) =>
+      policies.getOrInsertComputed(name.keyspace, () => readPolicy(call, name)),
+    ),
+  ])
+  return all.map((policy, at) => ({ stored: stored[at]!, policy }))
 }
 
 /** The merge that the store would run. */
 export function mergeLocally(
-  base: MergeBase,
-  theirs: Value | undefined,
-  mine: Value | undefined,
-  { text, paths, fields }: Omit<RedoRules, 'mayWin'>,
+  { base, local }: KeyState,
+  head: Base,
+  { policy, paths, fields }: Omit<Settings, 'declared'>,
   settings: Partial<MergeSettings>,
 ): MergeResult {
-  return mergeValues(base, theirs, mine, {
-    text,
+  return mergeValues(base.digest ? 'gone' : base.value, head.value, local.value, {
+    text: policy === 'text',
     paths,
     fieldOrder: givenOrder(fields),
     mineIsHigher: true,
@@ -104,7 +92,7 @@ export function mergeLocally(
   })
 }
 
-function readPolicy(call: Call, name: KeyName): Promise<Policy | undefined> {
+function readPolicy(call: Call, name: KeyName): Promise<Policy> {
   const request = { history: { keyspace: name.keyspace, key: keyBytes(name.key), limit: 1 } }
-  return read(call, request, name, ({ history }) => decodePolicy(history?.policy))
+  return read(call, request, name, ({ history }) => decodePolicy(history?.policy) ?? 'auto')
 }

@@ -3,7 +3,7 @@
  * (offline-log.ts). It later sends them in one atomic commit (offline-commit.ts). Concurrent
  * changes by other clients are merged key by key, or the whole commit is rejected with an
  * explanation per key. A function of the program then decides each such key (offline-resolve.ts),
- * for example by replaying the edits on the stored version (offline-redo.ts).
+ * for example by redoing the edits on the stored version (offline-redo.ts).
  *
  * Between calls a session is plain data, which `export` and `OfflineSession.import` persist. Each
  * construction and import draws a random writer, and numbers its own edits. Any number of copies
@@ -46,31 +46,33 @@ import { itemsOf, type NonStringIterable } from '../../wire/iterables.ts'
 import type { DurationInput } from '../../wire/times.ts'
 import { OfflineClock } from './offline-clock.ts'
 import { OfflineCommit, type StoredEdits } from './offline-commit.ts'
-import { conflictError, conflictOf, examine, tryRedo } from './offline-conflicts.ts'
+import { conflictError, conflictOf, examine } from './offline-conflicts.ts'
 import { beginSnapshot, readVersions, type Call } from './offline-fetch.ts'
 import { canonicalKeyspace, toJson, type OfflineState } from './offline-json.ts'
 import {
   appended,
   clockOf,
   copyOf,
+  editsOf,
   following,
   idOf,
+  isSameEdit,
   NO_BASE,
   ownValue,
-  settled,
   unedited,
   valueAt,
   withoutEarlyExpiries,
   withoutFirst,
   type Base,
+  type Contents,
   type KeyState,
   type LoggedEdit,
   type Operation,
   type Receipts,
 } from './offline-log.ts'
+import { redone } from './offline-redo.ts'
 import type { OfflineAnswer, OfflineConflict, Question } from './offline-resolve.ts'
-import { Refusal } from './offline-rules.ts'
-import { offlineKey, receiptExpired, type OfflineKey } from './offline-settle.ts'
+import { offlineKey, receiptExpired, settled, type OfflineKey } from './offline-settle.ts'
 import { OfflineTurns } from './offline-turns.ts'
 
 /** Selects a keyspace. */
@@ -91,8 +93,8 @@ export interface FetchOptions extends CallOptions, KeyspaceOption {}
 /** Options of `redo`. */
 export interface RedoOptions extends FetchOptions {
   /**
-   * Replay edits instead of failing with `RECEIPT_EXPIRED`. If an earlier commit did store them,
-   * they count twice. Default: false.
+   * Redo edits instead of failing with `RECEIPT_EXPIRED`, although they may then count twice, and
+   * also on a record that has replaced the edited one. Default: false.
    */
   readonly force?: boolean | undefined
 }
@@ -120,8 +122,8 @@ export interface OfflinePutOptions extends OfflineEditOptions {
 export interface OfflineCommitOptions<V = AnyValue> extends CallOptions {
   /**
    * Decides each key that conflicts, or whose edits may be stored already. It is called for one key
-   * at a time, and again if that key changes before the answer is stored. Its time counts toward no
-   * timeout, and it holds up no other call. Default: every answer is `later`.
+   * at a time, and again if the answer does not merge with a later change. Its time counts toward
+   * no timeout, and it holds up no other call. Default: every answer is `later`.
    */
   readonly resolve?:
     | ((conflict: OfflineConflict<V>) => OfflineAnswer | PromiseLike<OfflineAnswer>)
@@ -142,7 +144,7 @@ export interface OfflineCommitOptions<V = AnyValue> extends CallOptions {
 export interface OfflineResult extends OfflineKey {
   /**
    * How the edits were stored, by this commit or an earlier one; `undefined` if that is no longer
-   * known.
+   * known. It is also `LOST` if an answer has left the stored value as it is.
    */
   readonly outcome: WriteOutcome | undefined
   /**
@@ -328,13 +330,14 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   }
 
   /**
-   * Replays the pending edits of these keys on their stored versions, except those that are stored
-   * already. The result keeps every change that only the other side made. This side wins a string
+   * Merges the net change of each key's pending edits into its stored version, for the next commit
+   * to store. The result keeps every change that only the other side made. This side wins a string
    * or a number that both changed, unless a rule decides it. A put whose TTL has passed is dropped.
    * A key that fails is left unchanged, and the others are redone.
-   * @throws `CONFLICT` if that is not possible without a guess, or would undo a deletion. Keep such
-   *   edits for the option `resolve` of `commit`.
-   * @throws `TYPE_MISMATCH`, `OVERFLOW` or `PATCH_FAILED` if an edit no longer applies.
+   * @throws `CONFLICT` if that is not possible without a guess, would undo a deletion, or would
+   * reach   a record that has replaced the edited one. Keep such edits for the option `resolve` of
+   * `commit`.
+   * @throws `TYPE_MISMATCH`, `OVERFLOW` or `PATCH_FAILED` if an increment, append or test fails.
    *   `details.keys` lists all such keys (see `isRedoFailed`), for `takeTheirs`.
    * @throws `RECEIPT_EXPIRED` as `commit` does.
    */
@@ -368,12 +371,12 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
       // The order of fields does not hold for an edit that the program has made in the meantime.
       const { writer, sequence = 0 } = state.log.at(-1) ?? {}
       const fields = writer === this.writer && sequence > last ? [] : examined.rules.fields
-      const result = tryRedo(state, { ...examined, rules: { ...examined.rules, fields } })
-      if (result instanceof Refusal) refused.push(conflictOf(state, examined, result, this.actor))
-      else if (result instanceof RingKvError) {
+      const result = redone(state, { ...examined, rules: { ...examined.rules, fields } }, force)
+      if (result instanceof RingKvError) {
         failure ??= result
         failed.push(offlineKey(state))
-      } else this.keys.set(idOf(name), result)
+      } else if ('log' in result) this.keys.set(idOf(name), result)
+      else refused.push(conflictOf(state, examined, result, this.actor))
     }
     if (unknown.length > 0) throw receiptExpired(unknown)
     if (failure !== undefined)
@@ -397,9 +400,15 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * expired or was not fetched.
    */
   get(key: KeyInput, options: KeyspaceOption = {}): Value | undefined {
-    LOCAL_KEYS.require(options)
-    const state = this.keys.get(idOf({ keyspace: this.keyspaceOf(options), key: toKey(key) }))
-    return ownValue(state && valueAt(state.local, this.clock.now()))
+    return ownValue(this.liveContents(key, options)?.value)
+  }
+
+  /**
+   * Returns when the local value expires, in microseconds since 1970; 0 = never, and `undefined` if
+   * `get` finds no value. A `put` without `ttlMs` removes an expiry that was fetched.
+   */
+  getExpiry(key: KeyInput, options: KeyspaceOption = {}): number | undefined {
+    return this.liveContents(key, options)?.expiry
   }
 
   /**
@@ -517,7 +526,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * `redo` or `takeTheirs` of the session. After any error, the edits that are not known to be
    * stored stay pending.
    * @throws `CONFLICT` if any key cannot be resolved; nothing is written. `details` explains such
-   *   keys (see `isConflict`). Decide them in the option `resolve`.
+   *   keys (see `isConflict`). Decide them in the option `resolve`. Also if another call has
+   *   committed a key's edits, with another result, while that function was deciding them.
    * @throws `RETRY` if the keys were busy or unreachable until the timeout; nothing is written.
    * @throws `OUTCOME_UNKNOWN` if the response was lost. Commit again: no edit is applied twice.
    * @throws `TXN_TOO_LARGE` beyond the limits of a transaction. Commit some `keys` at a time.
@@ -582,7 +592,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     if (given.some((state) => state.options.lacksKeyspace)) this.checkKeyspace(kv)
     const states = given.map((state) => ({ ...withoutEarlyExpiries(state, now), tried: defaults }))
     for (const state of states) this.keys.set(idOf(state), state)
-    return new OfflineCommit(now, states, defaults, (id, receipts: Receipts) => {
+    return new OfflineCommit(now, states, (id, receipts: Receipts) => {
       const state = this.keys.get(id)
       if (state !== undefined) this.keys.set(id, settled(state, receipts))
     })
@@ -594,9 +604,13 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     for (const [id, sent] of commit.open) {
       const state = this.keys.get(id)
       // The program may have discarded or committed edits while it was asked.
-      if (state === undefined || !startsWith(state, sent)) commit.replace(id, state)
-      if (state === undefined) continue
-      const inDoubt = Math.max(state.inDoubt, commit.open.get(id)?.log.length ?? 0)
+      if (!state?.log.length) commit.open.delete(id)
+      else if (!isSameEdit(editsOf(state)[0]!, editsOf(sent)[0]!))
+        commit.open.set(id, { ...state, tried: sent.tried })
+      const last = commit.open.get(id)?.log.at(-1)
+      if (state === undefined || last === undefined) continue
+      const count = state.log.findLastIndex((edit) => isSameEdit(edit, last)) + 1
+      const inDoubt = Math.max(state.inDoubt, count)
       doubted.set(id, inDoubt - state.inDoubt)
       this.keys.set(id, { ...state, inDoubt })
     }
@@ -649,6 +663,12 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   }
 
   // ---- details ----------------------------------------------------------------------------------
+
+  private liveContents(key: KeyInput, options: KeyspaceOption): Contents | undefined {
+    LOCAL_KEYS.require(options)
+    const state = this.keys.get(idOf({ keyspace: this.keyspaceOf(options), key: toKey(key) }))
+    return state && valueAt(state.local, this.clock.now()) && state.local
+  }
 
   private editList(
     op: 'append' | 'prepend' | 'remove',
@@ -726,9 +746,9 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   }
 
   private callOf({ core }: Client, options: CallOptions): Call {
-    const mayBeSent = ({ inDoubt, log }: KeyState): boolean =>
-      inDoubt > 0 ||
-      log.some((edit) => edit.writer !== this.writer || edit.sequence <= this.exported)
+    const mayBeSent = (state: KeyState): boolean =>
+      state.inDoubt > 0 ||
+      editsOf(state).some((edit) => edit.writer !== this.writer || edit.sequence <= this.exported)
     const { signal } = options
     return { core, actor: this.actor, mayBeSent, deadlineMs: core.deadline(options), signal }
   }
@@ -792,13 +812,6 @@ const REBIND_ADVICE = ': if that is a restored backup of the first, call session
 const REFUSED =
   'cannot be redone without losing a change of another writer, and stay pending: ' +
   'decide them in the option resolve of commit'
-
-/** Whether the log of `state` still begins with the edits of `sent`. */
-function startsWith({ log }: KeyState, sent: KeyState): boolean {
-  return sent.log.every(
-    ({ writer, sequence }, at) => log[at]?.writer === writer && log[at].sequence === sequence,
-  )
-}
 
 /** An abort ends the wait for the answer. */
 async function ask(

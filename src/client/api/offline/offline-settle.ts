@@ -2,9 +2,27 @@
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyString, keyText } from '../../../base/ids.ts'
 import { RECEIPT_LIFETIME_MICROS } from '../../../model/receipts.ts'
+import { answered, editsAfterAnswer } from './offline-answers.ts'
 import { readReceipts, readVersions, type Call, type Evidence } from './offline-fetch.ts'
-import { idOf, settled, sinceOf, type Base, type KeyState } from './offline-log.ts'
+import {
+  editsOf,
+  hasValue,
+  idOf,
+  replay,
+  sinceOf,
+  startOf,
+  UNKNOWN_DIGEST,
+  withoutFirst,
+  type Base,
+  type KeyState,
+  type LoggedEdit,
+  type Receipt,
+  type Receipts,
+} from './offline-log.ts'
 import { hasOlderEdits, storedByOlderSdk } from './offline-older-exports.ts'
+import { intentOf } from './offline-patches.ts'
+import { redone } from './offline-redo.ts'
+import { settingsOf } from './offline-rules.ts'
 
 /** A key of an offline session. The calls of a session that take `keys` accept it. */
 export interface OfflineKey {
@@ -39,6 +57,58 @@ export function isRedoFailed(
   return Array.isArray((error.details as Partial<RedoFailedDetails> | undefined)?.keys)
 }
 
+/** Moves the edits that the receipts cover into the base. Returns `state` if there are none. */
+export function settled(state: KeyState, receipts: Receipts): KeyState {
+  const { base, log, replaced } = state
+  const covering = editsOf(state).flatMap((edit) => receiptOf(edit, receipts) ?? [])
+  if (covering.length === 0) return state
+  const last = covering.reduce((one, other) => (other.timestamp > one.timestamp ? other : one))
+  const prefix = coveredPart(state, receipts)
+  const isNew = !hasValue(base) || startOf(base, prefix.log) !== 'same'
+  // A value that has lost was never created.
+  const createdBy = isNew && last.outcome !== 'LOST' ? last.timestamp : base.createdBy || 1
+  const next = { ...state, base: { ...base, ownAt: last.timestamp, createdBy } }
+  if (prefix.log[0] === log[0]) return withoutFirst(next, prefix.log.length)
+  return lapsed(next, prefix, settled(replaced!.state, receipts))
+}
+
+function receiptOf({ writer, sequence }: LoggedEdit, receipts: Receipts): Receipt | undefined {
+  const receipt = receipts.get(writer)
+  return receipt !== undefined && receipt.sequence >= sequence ? receipt : undefined
+}
+
+/** The covered edits of the log, or else those of a log that its answer stands for. */
+function coveredPart(state: KeyState, receipts: Receipts): KeyState {
+  // Whoever stored an edit had stored or discarded those before it.
+  const count = state.log.findLastIndex((edit) => receiptOf(edit, receipts)) + 1
+  if (count === 0) return coveredPart(state.replaced!.state, receipts)
+  return { ...state, log: state.log.slice(0, count) }
+}
+
+/**
+ * An answer lapses once a copy has stored `prefix`, a part of its edits, and leaves the `others`.
+ * But later edits may depend on its result. The prefix is then merged into the answer's base, or
+ * else that base is unknown.
+ */
+function lapsed(state: KeyState, prefix: KeyState, others: KeyState): KeyState {
+  const { key, base, log, local, options, tried, replaced } = state
+  const rest = { ...others, options, tried, inDoubt: others.log.length }
+  const later = editsAfterAnswer(state)
+  if (later.length === 0) return rest
+  const seen = { at: log[0]!.since, head: base, rules: { ...replaced!, fields: [] } }
+  const part = { ...prefix, options, tried, local: replay(key, prefix.base, prefix.log) }
+  const shown = replay(key, base, log.slice(0, -later.length))
+  const stored = (part.local.digest ?? shown.digest) ? undefined : redone(part, seen, true)
+  if (stored === undefined || !('log' in stored)) {
+    const unknown = { ...base, digest: UNKNOWN_DIGEST }
+    return { ...state, base: unknown, replaced: { ...replaced!, state: rest } }
+  }
+  const head = { ...base, value: stored.local.value, expiry: stored.local.expiry }
+  const intent = intentOf(rest, head.value, settingsOf(rest, seen.rules).declared)
+  const answer = answered(rest, { ...seen, head }, intent, shown)
+  return { ...answer, log: [...answer.log, ...later], local }
+}
+
 /**
  * Returns the evidence for each key, by `idOf`.
  * @param at a snapshot; it may be 0, for the newest receipts, unless a log `hasOlderEdits`
@@ -59,9 +129,10 @@ export async function readEvidence(
     const id = idOf(state)
     const { receipts, isIncomplete: isElsewhere } = found.get(id)!
     const rest = settled(state, receipts)
-    const more = hasOlderEdits(rest)
-      ? await storedByOlderSdk(call, rest, versions.get(id)!, rest !== state)
-      : new Map()
+    const more =
+      hasOlderEdits(state) && hasOlderEdits(rest)
+        ? await storedByOlderSdk(call, rest, versions.get(id)!, rest !== state)
+        : new Map()
     const isIncomplete = isElsewhere || more === undefined || hasOutlivedReceipts(call, rest)
     evidence.set(id, { receipts: new Map([...receipts, ...(more ?? [])]), isIncomplete })
   }
