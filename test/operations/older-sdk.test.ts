@@ -31,7 +31,7 @@ describe('the SDK of the previous release', function () {
     cleanups.unshift(() => kv.close())
     office = await RingKv.connect(cluster.endpoints, { timeoutMs: 60_000 })
     cleanups.unshift(() => office.close())
-    const merge = { '/hours': 'position', '/*': 'lww', '/title': 'atomic' } as const
+    const merge = { '/hours': 'position' } as const
     await office.defineCollection('sheets', { prefix: 'sheet:', merge })
   })
   after(async () => {
