@@ -2,10 +2,10 @@
 // a function with a fast API call got an array on V8's heap. It needs --expose-internals.
 import buffer from 'node:buffer'
 import crypto from 'node:crypto'
-import { createRequire, syncBuiltinESMExports } from 'node:module'
+import { syncBuiltinESMExports } from 'node:module'
 import zlib from 'node:zlib'
 
-const { internalBinding } = createRequire(import.meta.url)('internal/test/binding')
+const { internalBinding } = process.getBuiltinModule('internal/test/binding')
 const { arrayBufferViewHasBuffer } = internalBinding('util')
 const FUNCTIONS = [
   [Buffer, 'compare'],
