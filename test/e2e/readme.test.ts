@@ -27,7 +27,6 @@ const GUIDES = [
   'documents',
   'watch',
   'locks',
-  'queues',
   'work-queues',
   'testing',
 ]
