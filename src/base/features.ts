@@ -9,6 +9,8 @@ import { RELEASE, softwareOf } from './release.ts'
 export const FEATURES = {
   /** The relations `<=` and `>=` in conditions. */
   inclusiveRelations: 17,
+  /** Last steps and commit turns, and conditions that a shard checks by their result. */
+  lastSteps: 17,
   /** An offline write may store only its receipts. */
   receiptsOnlyWrites: 17,
   /** A list gets its collection's rule `position`, under which equal changes counted once. */

@@ -14,6 +14,8 @@
  * This class collects the votes. It then hands them to a `Recovery` (recovery.ts), which reports
  * and delivers the decision, also when nothing has failed.
  *
+ * A shard with a contended key can go last instead, and then commits with its vote (last-step.ts).
+ *
  * The coordinator has no durable state. If it dies, any node reads the records and decides the
  * same:
  *
@@ -46,18 +48,25 @@
  */
 import { assert, unreachable } from '../base/assert.ts'
 import { ERROR_TABLE } from '../base/errors.ts'
-import { Recovery, type RecoveryOptions } from './recovery.ts'
+import { LazyMap } from '../base/lazy-map.ts'
+import type { LastStep } from './last-step.ts'
+import { abortRecordOf, Recovery, UNCONFIRMED_REJECTION, type RecoveryOptions } from './recovery.ts'
 import type { RecoveryActions } from './recovery-actions.ts'
 import { Round } from './round.ts'
 import type {
+  NoVote,
   Participant,
   ParticipantResponse,
   Plan,
   Rejection,
   RejectedWrite,
+  Vote,
   WriteResult,
 } from './types.ts'
 import { isFinalRejection, sameParticipants, Votes } from './votes.ts'
+
+/** The votes with a final rejection, by participant index. */
+export type FinalRejections = ReadonlyMap<number, NoVote>
 
 export interface CoordinatorActions extends RecoveryActions {
   /**
@@ -65,6 +74,8 @@ export interface CoordinatorActions extends RecoveryActions {
    * reads, ranges and writes.
    */
   prepare(ticket: number, index: number): void
+  /** Like `prepare`, for the participant `last`, as a last step. */
+  prepareLast(ticket: number, step: LastStep, rejections: FinalRejections): void
   /**
    * The prepare of participant `index` reached a shard that does not own its keys. Refresh the
    * shard map, then call either `rerouted`, stating whether the keys are still in a single shard,
@@ -83,6 +94,8 @@ export interface CoordinatorOptions extends Omit<RecoveryOptions, 'lookupBy'> {
   readonly plan: Plan
   /** The hash that the prepares carry. */
   readonly requestHash?: number | undefined
+  /** The index of the participant that gets its prepare after all others have voted, if any. */
+  readonly last?: number | undefined
 }
 
 /**
@@ -107,6 +120,11 @@ export class Coordinator {
   private readonly votes: Votes
   private readonly round: Round
   private votesByMs: number
+  private readonly finalRejections = new LazyMap<number, NoVote>()
+  /** The participant that waits for the other votes. */
+  private heldBack: number | undefined
+  /** Set once that participant is due, unless it gets a plain prepare. */
+  private lastStep: LastStep | undefined
   /** Undefined until voting is over. */
   private recovery: Recovery | undefined
 
@@ -122,6 +140,8 @@ export class Coordinator {
     this.round = new Round(participants.length, nowMs, timing, random)
     this.votesByMs = Math.min(nowMs + timing.voteTimeoutMs, options.deadlineMs)
     this.results = new Array<undefined>(participants.length).fill(undefined)
+    this.heldBack = options.last
+    if (this.heldBack !== undefined) this.round.sendAt(this.heldBack, Infinity)
   }
 
   /** Whether `done` was called. */
@@ -145,7 +165,7 @@ export class Coordinator {
     return Math.min(this.votesByMs, this.round.wakeAtMs)
   }
 
-  /** Sends every prepare. */
+  /** Sends every prepare but that of the last participant. */
   start(nowMs: number): void {
     this.sendPrepares(nowMs)
   }
@@ -250,39 +270,55 @@ export class Coordinator {
     for (let index = round.nextDue(nowMs); index >= 0; index = round.nextDue(nowMs)) {
       // A prepare may be waiting for locks, so a missing response is no reason to resend it.
       round.sendAt(index, Infinity)
-      this.actions.prepare(index, index)
+      const step = index === this.options.last ? this.lastStep : undefined
+      if (step === undefined) this.actions.prepare(index, index)
+      else this.actions.prepareLast(index, step, new Map(this.finalRejections))
     }
   }
 
-  private recordVote(
-    nowMs: number,
-    ticket: number,
-    vote: Extract<ParticipantResponse, { kind: 'prepared' | 'rejected' }>,
-  ): void {
+  private recordVote(nowMs: number, ticket: number, vote: Vote | NoVote): void {
     this.round.close(ticket)
     this.votes.record(ticket, vote)
     // After a final rejection, wait for the other votes too, up to `votesByMs`.
     const { verdict, rejection } = this.votes
     const decided = verdict !== 'open' && (rejection === undefined || !isFinalRejection(rejection))
     if (decided || this.votes.complete) this.recover(nowMs)
+    else if (this.heldBack !== undefined && this.votes.lacksOnly(this.heldBack)) {
+      this.lastStep = this.planLastStep()
+      this.round.sendAt(this.heldBack, nowMs)
+      this.heldBack = undefined
+      this.sendPrepares(nowMs)
+    }
   }
 
-  private recordFinalRejection(
-    nowMs: number,
-    ticket: number,
-    vote: Extract<ParticipantResponse, { kind: 'rejected' }>,
-  ): void {
+  /**
+   * Returns undefined if the yes votes are for another copy of the request, which has planned other
+   * writes. Only a plain prepare may then follow, whose vote decides nothing by itself.
+   */
+  private planLastStep(): LastStep | undefined {
+    const { votes } = this
+    const { plan, requestHash, anchor, latestTimestamp } = this.options
+    if (!votes.areFor(plan) || !votes.areForRequest(requestHash)) return undefined
+    const step = { after: votes.at, leastExpiry: votes.earliestExpiry }
+    if (votes.rejection === undefined) return step
+    // The rule of `Recovery.mayCopyFinal`. The last step itself validates the remaining reads.
+    const mayCopy = anchor === 'any' || (votes.knownReadsHeldUntil ?? 0) > latestTimestamp()
+    return {
+      ...step,
+      abortRecord: abortRecordOf(mayCopy ? votes.rejection : UNCONFIRMED_REJECTION),
+    }
+  }
+
+  private recordFinalRejection(nowMs: number, ticket: number, vote: NoVote): void {
     if (this.votes.isKnown(ticket)) return
     // With conditions, a final rejection is reported only together with all other votes.
     if (this.options.anchor === 'any') this.votesByMs = Math.min(this.votesByMs, nowMs + EXPLAIN_MS)
     this.conflicts.push(...vote.rejection.conflicts)
+    this.finalRejections.set(ticket, vote)
     this.recordVote(nowMs, ticket, vote)
   }
 
-  private keepResults(
-    ticket: number,
-    vote: Extract<ParticipantResponse, { kind: 'prepared' }>,
-  ): void {
+  private keepResults(ticket: number, vote: Vote): void {
     const { plan, participants } = this.options
     if (ticket >= this.results.length || vote.plan !== plan) return
     if (sameParticipants(vote.participants, participants)) this.results[ticket] = vote.results

@@ -11,6 +11,9 @@
  *   prepare in a queue is therefore older than all prepares ahead of it.
  * - A single-entry command holds no locks while it waits, so it never dies and never causes a
  *   prepare to die.
+ * - A last step (last-step.ts) holds locks on other shards, so it dies like a prepare. It takes
+ *   none here, so nobody waits for it: it causes no death, and proceeds like a single-entry
+ *   command.
  *
  * No cycle can persist. Every blocked prepare waits for a younger transaction, as its last check
  * showed. That transaction must be blocked too, because its completion would have advanced the
@@ -58,6 +61,8 @@ export class LockWaiter<Command> {
    * dies.
    */
   readonly age: Timestamp | undefined
+  /** Whether it will hold locks once it proceeds. That needs an age. */
+  readonly takesLocks: boolean
   readonly bytes: number
   readonly deadlineMs: number
   /** @internal Keyspace of its current or last queue; −1 = it has never been queued. */
@@ -79,7 +84,9 @@ export class LockWaiter<Command> {
     age: Timestamp | undefined,
     bytes: number,
     deadlineMs: number,
+    takesLocks = age !== undefined,
   ) {
+    this.takesLocks = takesLocks
     this.command = command
     this.id = id
     this.age = age
@@ -295,10 +302,7 @@ export class LockQueues<Command> {
     if (after === undefined) queue.tail = waiter
     else after.ahead = waiter
     const { lastPrepare } = queue
-    if (
-      waiter.age !== undefined &&
-      (lastPrepare === undefined || lastPrepare.arrival < waiter.arrival)
-    ) {
+    if (waiter.takesLocks && (lastPrepare === undefined || lastPrepare.arrival < waiter.arrival)) {
       queue.lastPrepare = waiter
     }
     this.count++
@@ -332,8 +336,8 @@ export class LockQueues<Command> {
     for (let head = queue.head; head !== undefined; head = queue.head) {
       this.unlink(queue, head)
       this.ready.push(head)
-      if (head.age === undefined) continue
-      if (queue.head !== undefined) this.changeHolder(queue, { id: head.id, age: head.age })
+      if (!head.takesLocks) continue
+      if (queue.head !== undefined) this.changeHolder(queue, { id: head.id, age: head.age! })
       break
     }
     if (queue.head === undefined) this.removeQueue(queue)
@@ -351,7 +355,7 @@ export class LockQueues<Command> {
         if (mustDie(waiter, queue.holder, oldest)) {
           this.unlink(queue, waiter)
           this.dead.push(waiter)
-        } else {
+        } else if (waiter.takesLocks) {
           oldest = waiter
         }
       }
@@ -418,7 +422,7 @@ function lastPrepareFrom<Command>(
   from: LockWaiter<Command> | undefined,
 ): LockWaiter<Command> | undefined {
   let waiter = from
-  while (waiter !== undefined && waiter.age === undefined) waiter = waiter.ahead
+  while (waiter !== undefined && !waiter.takesLocks) waiter = waiter.ahead
   return waiter
 }
 

@@ -121,7 +121,7 @@ const ABANDONED: Rejection = {
   conflicts: [],
 }
 
-const UNCONFIRMED_REJECTION: Rejection = {
+export const UNCONFIRMED_REJECTION: Rejection = {
   code: 'RETRY',
   message: 'a write was refused, but what the transaction had read may have changed before that',
   conflicts: [],
@@ -405,6 +405,7 @@ export class Recovery {
       case 'commit': {
         const { at, succeeded, facts } = votes
         this.foundCommit(nowMs, withFacts({ at, succeeded, participants: this.list }, facts))
+        if (votes.finished !== undefined) this.participantDone(nowMs, votes.finished)
         break
       }
       case 'abort':
@@ -695,7 +696,7 @@ function withReportedFacts(
   return withFacts(isEmptyBranch ? { ...outcome, wroteNothing: true as const } : outcome, commit)
 }
 
-function abortRecordOf(rejection: Rejection): AbortRecord {
+export function abortRecordOf(rejection: Rejection): AbortRecord {
   const { message } = rejection
   return { code: ABORT_CODES.find((code) => code === rejection.code) ?? 'RETRY', message }
 }

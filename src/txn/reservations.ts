@@ -160,6 +160,12 @@ export class ReservationTable<Request extends ReservationRequest> {
     return oldest
   }
 
+  /** Whether the key has a holder whose request has been granted in all its shards. */
+  hasGrantedHolder(name: string): boolean {
+    for (const { wasGranted } of this.keys.get(name)?.holders ?? []) if (wasGranted) return true
+    return false
+  }
+
   /** Whether the key has a holder that is older than this active owner, and is not waiting. */
   hasOlderRunningHolder(id: string, name: string): boolean {
     const owner = this.owners.get(id)!

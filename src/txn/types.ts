@@ -241,6 +241,13 @@ export type ParticipantResponse =
       readonly results: readonly WriteResult[]
       /** See `PrepareRecord`. */
       readonly inherited?: true
+      /**
+       * The vote of a last step (last-step.ts). The shard has recorded the outcome with it, and
+       * needs no `Commit` or `Abort`.
+       */
+      readonly isFinished?: true
+      /** With a commit in a last step: the most recent write of its keys before this one. */
+      readonly previousWrite?: KeyRef & { readonly at: Timestamp }
     })
   /** `participants` is empty if the id belonged to a single-shard write or transaction. */
   | (RequestFacts & {
@@ -257,7 +264,12 @@ export type ParticipantResponse =
    * found a prepare record or an abort record, or wrote an abort record. `rejection` gives the
    * reason if this shard itself rejected the transaction.
    */
-  | { readonly kind: 'rejected'; readonly rejection: Rejection }
+  | {
+      readonly kind: 'rejected'
+      readonly rejection: Rejection
+      /** When this very prepare met its final rejection. Absent before cluster version 17. */
+      readonly at?: Timestamp
+    }
   /** The id is prepared under a different participant list. Recover by that list. */
   | { readonly kind: 'other-list'; readonly participants: readonly Participant[] }
   /**
@@ -274,3 +286,9 @@ export type ParticipantResponse =
   | { readonly kind: 'locked'; readonly holder: OperationId }
   /** The shard no longer owns the range. The command had no effect, and nothing was recorded. */
   | { readonly kind: 'stale-epoch' }
+
+/** A yes vote. */
+export type Vote = Extract<ParticipantResponse, { kind: 'prepared' }>
+
+/** A no vote. */
+export type NoVote = Extract<ParticipantResponse, { kind: 'rejected' }>

@@ -59,7 +59,7 @@ type VoteState = 'unknown' | 'prepared' | 'rejected' | 'gone'
 /**
  * The messages of these rejections are stored in abort records (see stored-messages.ts).
  */
-const EXPIRED_REJECTION: Rejection = {
+export const EXPIRED_REJECTION: Rejection = {
   code: 'RETRY',
   message: 'a version that the transaction read or built on expires before its commit timestamp',
   conflicts: [],
@@ -113,6 +113,7 @@ export class Votes {
   private finalCode: ErrorCode | 'several' | undefined
   /** A response was neither a final rejection nor a yes vote for the same plan as the others. */
   private hasLost = false
+  private finishedIndex: number | undefined
   private current: Verdict = 'open'
 
   constructor(size: number, lookupBy: LookupBy) {
@@ -153,6 +154,21 @@ export class Votes {
     return this.unknown === 0
   }
 
+  /** Whether this participant is the only one that has not. */
+  lacksOnly(index: number): boolean {
+    return this.unknown === 1 && !this.isKnown(index)
+  }
+
+  /** The earliest expiry in the yes votes; 0 = none. */
+  get earliestExpiry(): Timestamp {
+    return timestamp(this.leastExpiry === Infinity ? 0 : this.leastExpiry)
+  }
+
+  /** The participant that has recorded the outcome together with its vote, in a last step. */
+  get finished(): number | undefined {
+    return this.finishedIndex
+  }
+
   /** Whether every vote is yes or a final rejection, so that no shard found a changed read. */
   get hasOnlyFinalRejections(): boolean {
     return this.complete && !this.hasLost && this.finalCode !== undefined
@@ -165,9 +181,13 @@ export class Votes {
    * votes.
    */
   get readsHeldUntil(): number | undefined {
-    return this.hasOnlyFinalRejections && this.finalCode !== 'several'
-      ? this.leastExpiry
-      : undefined
+    return this.complete ? this.knownReadsHeldUntil : undefined
+  }
+
+  /** `readsHeldUntil` for the votes so far. */
+  get knownReadsHeldUntil(): number | undefined {
+    const hasOneCode = this.finalCode !== undefined && this.finalCode !== 'several'
+    return hasOneCode && !this.hasLost ? this.leastExpiry : undefined
   }
 
   /**
@@ -195,6 +215,11 @@ export class Votes {
     return this.prepared === 0 || this.plan === plan
   }
 
+  /** Like `areFor`, for the hash of a request. */
+  areForRequest(requestHash: number | undefined): boolean {
+    return this.prepared === 0 || this.request.requestHash === requestHash
+  }
+
   isKnown(index: number): boolean {
     return this.states[index] !== 'unknown'
   }
@@ -218,7 +243,7 @@ export class Votes {
    */
   needsNoAbort(index: number): boolean {
     const state = this.states[index]
-    return state === 'rejected' || state === 'gone'
+    return state === 'rejected' || state === 'gone' || index === this.finishedIndex
   }
 
   /** Records the response of participant `index`. Duplicate and late responses are harmless. */
@@ -241,6 +266,7 @@ export class Votes {
         this.request = response
         this.plan = response.plan
         if (response.inherited === true) this.hasInherited = true
+        if (response.isFinished === true) this.finishedIndex = index
         this.branch = response.succeeded
         if (response.prepareTimestamp > this.highestTimestamp)
           this.highestTimestamp = response.prepareTimestamp

@@ -95,6 +95,8 @@ const INTRODUCED_IN = {
   mergesListsAsArrays: 13,
   /** A write that loses to an expired value leaves it expired. Before: deleted. */
   keepsExpiredWinner: 13,
+  /** The vote of a prepare that has met a final rejection has its timestamp. */
+  datesRejections: 13,
 }
 
 export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_IN]: boolean }

@@ -46,6 +46,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/requests/conditional-outcomes.test.ts',
   'test/cluster/conflicts/offline-sequences.test.ts',
   'test/cluster/transactions/hot-key.test.ts',
+  'test/cluster/transactions/hot-sales.test.ts',
   'test/cluster/transactions/contention.test.ts',
   'test/cluster/requests/deadlines.test.ts',
   'test/cluster/requests/deferred-edits.test.ts',

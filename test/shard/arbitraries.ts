@@ -262,35 +262,53 @@ const aParticipant: fc.Arbitrary<Participant> = plain({
 })
 
 const few = <T>(each: fc.Arbitrary<T>): fc.Arbitrary<T[]> => fc.array(each, { maxLength: 3 })
+
+/** Half of the values have the fields of `optional` too. */
+function withOptional<Base, Optional>(base: fc.Arbitrary<Base>, optional: fc.Arbitrary<Optional>) {
+  return fc
+    .tuple(base, optional, fc.boolean())
+    .map(([one, other, has]) => (has ? { ...one, ...other } : one))
+}
+
+const aLastStep = withOptional(
+  plain({ after: aTimestamp, leastExpiry: aTimestamp, compares: few(aCompare) }),
+  plain({ abortRecord: plain({ code: fc.constantFrom(...ABORT_CODES), message: aText }) }),
+)
 const identified = { id: anId, lowWater: fc.nat(), author: aText }
 
 const commandsByKind: { readonly [Kind in CommandKind]: fc.Arbitrary<CommandOf<Kind>> } = {
   write: plain({ kind: fc.constant('write'), ...identified, write: aWrite }),
-  transact: plain({
-    kind: fc.constant('transact'),
-    ...identified,
-    reads: few(aReadCheck),
-    ranges: few(aRangeCheck),
-    compares: few(aCompare),
-    then: few(anOperation),
-    otherwise: few(anOperation),
-  }),
-  prepare: fc
-    .tuple(
-      plain({
-        kind: fc.constant('prepare' as const),
-        ...identified,
-        age: aTimestamp,
-        succeeded: fc.boolean(),
-        plan: aTimestamp,
-        participants: few(aParticipant),
-        reads: few(aReadCheck),
-        ranges: few(aRangeCheck),
-        writes: few(aWrite),
-      }),
-      fc.option(plain({ node: fc.nat().map(nodeId), bootCounter: fc.nat() }), { nil: undefined }),
-    )
-    .map(([command, coordinator]) => (coordinator ? { ...command, coordinator } : command)),
+  transact: withOptional(
+    plain({
+      kind: fc.constant('transact' as const),
+      ...identified,
+      reads: few(aReadCheck),
+      ranges: few(aRangeCheck),
+      compares: few(aCompare),
+      then: few(anOperation),
+      otherwise: few(anOperation),
+    }),
+    plain({ expected: fc.boolean() }),
+  ),
+  prepare: withOptional(
+    fc
+      .tuple(
+        plain({
+          kind: fc.constant('prepare' as const),
+          ...identified,
+          age: aTimestamp,
+          succeeded: fc.boolean(),
+          plan: aTimestamp,
+          participants: few(aParticipant),
+          reads: few(aReadCheck),
+          ranges: few(aRangeCheck),
+          writes: few(aWrite),
+        }),
+        fc.option(plain({ node: fc.nat().map(nodeId), bootCounter: fc.nat() }), { nil: undefined }),
+      )
+      .map(([command, coordinator]) => (coordinator ? { ...command, coordinator } : command)),
+    plain({ last: aLastStep }),
+  ),
   commit: plain({ kind: fc.constant('commit'), id: anId, at: aTimestamp }),
   abort: plain({
     kind: fc.constant('abort'),
@@ -521,6 +539,12 @@ export const aRead = fc.oneof(
     keys: few(
       fc.oneof(
         plain({ ...keyed, mode: aReservationMode, withRow: fc.boolean() }),
+        plain({
+          ...keyed,
+          mode: aReservationMode,
+          withRow: fc.constant(false),
+          isCommitTurn: fc.constant(true),
+        }),
         plain({ ...keyed, mode: aReservationMode, token: aToken, start: aKey, end: aKey }).map(
           ({ keyspace, key, mode, ...bounds }) => {
             return { keyspace, key, mode, withRow: false, range: { keyspace, ...bounds } }
@@ -633,16 +657,23 @@ const aRejection: fc.Arbitrary<Rejection> = plain({
   conflicts: few(plain({ ...keyed, conflict: anExplanation, newest: someBytes })),
 })
 
+const VOTE = {
+  kind: fc.constant('prepared'),
+  prepareTimestamp: aTimestamp,
+  leastExpiry: aTimestamp,
+  succeeded: fc.boolean(),
+  plan: aTimestamp,
+  participants: few(aParticipant),
+  results: few(aResult),
+}
+
 const aResponse = fc.oneof(
-  plain({
-    kind: fc.constant('prepared'),
-    prepareTimestamp: aTimestamp,
-    leastExpiry: aTimestamp,
-    succeeded: fc.boolean(),
-    plan: aTimestamp,
-    participants: few(aParticipant),
-    results: few(aResult),
-  }),
+  plain(VOTE),
+  withOptional(
+    plain({ ...VOTE, isFinished: fc.constant(true) }),
+    plain({ previousWrite: plain({ ...keyed, at: aTimestamp }) }),
+  ),
+  plain({ kind: fc.constant('rejected'), rejection: aRejection, at: aTimestamp }),
   plain({
     kind: fc.constant('committed'),
     at: aTimestamp,
@@ -717,6 +748,13 @@ export const aReadReply = fc.oneof(
   plain({
     kind: fc.constant('confirmed'),
     changed: fc.option(aKey, { nil: undefined }),
+    readAt: aTimestamp,
+  }),
+  plain({
+    kind: fc.constant('reserved'),
+    isHeld: fc.constant(true),
+    hasWaited: fc.constant(true),
+    rows: few(aRow),
     readAt: aTimestamp,
   }),
   plain({

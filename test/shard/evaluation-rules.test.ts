@@ -270,6 +270,7 @@ const ROWS: Record<Rule, Row> = {
     (s) => s.merge(list(10, 5), list(9, 5), list(9, 5), rules(['', 'position'])),
   ],
   keepsExpiredWinner: [13, 0, SOON, expiryAfterLosingToIt],
+  datesRejections: [13, false, true, isRejectionDated],
 }
 
 /** The child gets all of the heads, and by the first share none of the history. */
@@ -428,6 +429,13 @@ function expiryAfterLosingToIt(s: Story): number {
   s.pass(2 * SECOND)
   assert.equal(s.late(int(3), { context, ownDots, policy: 'lww' }), 'LOST')
   return s.head().expiry
+}
+
+function isRejectionDated(s: Story): boolean {
+  s.store(letters('a'))
+  const reply = s.one(test.prepare(s.id(), [put('k', letters('b'), { ifAbsent: true })]))
+  assert(reply.kind === 'participant' && reply.response.kind === 'rejected')
+  return reply.response.at === s.machine.lastTimestamp
 }
 
 let lastSpareVersion = 1000

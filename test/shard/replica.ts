@@ -26,6 +26,7 @@ import {
   EVALUATION_VERSION,
   type Batch,
   type Command,
+  type CommandOf,
   type KeyspaceRules,
   type Limits,
   type WriteOperation,
@@ -561,6 +562,17 @@ export function prepare(
     ranges: parts.ranges ?? [],
     writes,
   }
+}
+
+/** A prepare that goes last. By default, the other votes are long past and never expire. */
+export function lastStep(
+  id: OperationId,
+  writes: readonly WriteOperation[],
+  parts: PrepareParts & Partial<CommandOf<'prepare'>['last']> = {},
+): Command {
+  const { after = timestamp(1), leastExpiry = timestamp(0), compares = [], abortRecord } = parts
+  const last = { after, leastExpiry, compares, ...(abortRecord && { abortRecord }) }
+  return { ...(prepare(id, writes, parts) as CommandOf<'prepare'>), last }
 }
 
 export function commit(id: OperationId, at: number): Command {

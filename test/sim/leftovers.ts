@@ -16,8 +16,8 @@ import { LeaderSearches } from '../../src/server/common/routing/leader-search.ts
 import { WaitingRequests } from '../../src/server/common/routing/waiting-requests.ts'
 import { DocumentQueue } from '../../src/server/gateway/codec/document-queue.ts'
 import { ListWaits } from '../../src/server/gateway/lists/list-waits.ts'
+import { ContendedKeys } from '../../src/server/gateway/shared/contended-keys.ts'
 import { TransactionRunner } from '../../src/server/gateway/shared/transaction-runner.ts'
-import { OneShotReservations } from '../../src/server/gateway/txn/one-shot-reservations.ts'
 import { GatewayReservations } from '../../src/server/gateway/txn/reservations.ts'
 import { WatchSources } from '../../src/server/gateway/watch/watch-sources.ts'
 import { GatewayWatches } from '../../src/server/gateway/watch/watches.ts'
@@ -65,7 +65,7 @@ const WAIT_LISTS = [
   LeaderSearches,
   ListWaits,
   LockTable,
-  OneShotReservations,
+  ContendedKeys,
   OperationMap,
   PreparedTransactions,
   Proposals,

@@ -6,6 +6,9 @@
  *
  * The client may use the id a second time, with a later expiry, for the same request or another one
  * and on any shards. Each use must then be atomic by itself.
+ *
+ * A use may have several coordinators, with the same plan or another one. Each chooses by itself
+ * whether a participant goes last, and which.
  */
 import assert from 'node:assert/strict'
 import { shardId, timestamp, token, type OperationId, type Timestamp } from '../../src/base/ids.ts'
@@ -34,6 +37,13 @@ interface Use {
   readonly expiry: Timestamp
   readonly requestHash: number
   readonly list: readonly Participant[]
+}
+
+/** What the coordinators of one use can differ in. */
+interface Copy {
+  readonly last?: number | undefined
+  readonly plan?: number
+  readonly requestHash?: number
 }
 
 /** A result of a request: a response from the log, a failure, or an unlogged rejection. */
@@ -70,9 +80,12 @@ export class World {
   readonly shards: ModelShard[] = []
   readonly uses: Use[]
   readonly runners: Runner[] = []
+  /** The responses to last steps: `commit`, `abort` or the kind of any other. */
+  readonly lastSteps: string[] = []
   nowMs = 0
   /** While true, the network loses and duplicates messages, and leaders reject without logging. */
   faulty = true
+  private readonly requestHashes = new Map<Use, Set<number>>()
   private readonly messages: Message[] = []
 
   constructor(seed: number, size: number) {
@@ -89,10 +102,13 @@ export class World {
     return use
   }
 
-  startCoordinator(use: Use): Runner {
+  startCoordinator(use: Use, copy: Copy = {}): Runner {
     const { list: participants, expiry: plan, requestHash } = use
-    const options = { ...this.common(use), participants, plan, requestHash, anchor: 'any' } as const
-    return this.launch(use, (actions) => new Coordinator(options, actions, this.nowMs))
+    const own = { participants, plan, requestHash, anchor: 'any', ...copy } as const
+    const options = { ...this.common(use), ...own }
+    this.requestHashes.getOrInsert(use, new Set()).add(own.requestHash)
+    const make = (actions: CoordinatorActions) => new Coordinator(options, actions, this.nowMs)
+    return this.launch(use, make, undefined, copy)
   }
 
   startRecovery(use: Use, participants = use.list, lookupBy: 'list' | 'keys' = 'list'): Runner {
@@ -155,6 +171,8 @@ export class World {
       const commits = this.commitsOf(use)
       assert.ok(commits.length === 0 || commits.length === use.list.length, 'ATOM: all or none')
       assert.ok(new Set(commits).size <= 1, 'ATOM: one commit timestamp')
+      const plans = this.shards.flatMap(({ appliedPlans }) => appliedPlans.get(use.expiry) ?? [])
+      assert.ok(new Set(plans).size <= 1, 'ATOM: one plan of one request')
     }
     for (const { use, outcome, finished, stopped, mayMeetLaterUse } of this.runners) {
       assert.ok(stopped || finished, 'every machine ends')
@@ -164,7 +182,7 @@ export class World {
       // The gateway compares the hash to tell its own request from that of another use. A
       // redelivery has no client and reports none.
       const isReported = (each: Use): boolean =>
-        each.requestHash === (outcome.requestHash ?? use.requestHash) &&
+        (this.requestHashes.get(each) ?? new Set()).has(outcome.requestHash ?? use.requestHash) &&
         this.commitsOf(each)[0] === outcome.at
       assert.ok(this.uses.some(isReported), 'reported committed, but no participant applied it')
       assert.equal(outcome.succeeded, BRANCH, 'reported a different branch than was prepared')
@@ -204,15 +222,18 @@ export class World {
     use: Use,
     make: (actions: CoordinatorActions) => Machine,
     start = (machine: Machine): void => machine.start(this.nowMs),
+    { last, ...facts }: Copy = {},
   ): Runner {
     const send = (ticket: number, shard: number, request: Request): void => {
       this.messages.push({ to: 'shard', runner, ticket, shard, request })
     }
     const indexOf = (to: Participant): number => to.shard - 1
     const { list, requestHash } = use
+    const prepare = { kind: 'prepare', list, requestHash, ...facts } as const
     const machine = make({
-      prepare: (ticket, index) =>
-        send(ticket, indexOf(list[index]!), { kind: 'prepare', list, requestHash }),
+      prepare: (ticket, index) => send(ticket, indexOf(list[index]!), prepare),
+      prepareLast: (ticket, step) =>
+        send(ticket, indexOf(list[last!]!), { ...prepare, last: step }),
       reroute: (ticket) => this.reroute(runner, ticket),
       resolve: (ticket, to, list) => send(ticket, indexOf(to), { kind: 'resolve', list }),
       commit: (ticket, to, at) => send(ticket, indexOf(to), { kind: 'commit', at }),
@@ -279,7 +300,13 @@ export class World {
       assert.ok(row?.kind !== 'rejected', 'ATOM: a commit found an abort record')
       assert.ok(request.at >= (row?.vote.prepareTimestamp ?? 0), 'TS: commit below a prepare')
     }
-    return shard.apply(expiry, request)
+    const response = shard.apply(expiry, request)
+    if (request.kind === 'prepare' && request.last) {
+      const outcome = request.last.abortRecord ? 'abort' : 'commit'
+      const isFinished = response.kind === 'prepared' && response.isFinished
+      this.lastSteps.push(isFinished ? outcome : response.kind)
+    }
+    return response
   }
 
   private hand(machine: Coordinator | Recovery, ticket: number, reply: Reply): void {

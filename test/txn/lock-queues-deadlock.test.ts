@@ -1,6 +1,7 @@
 /**
  * Simulates concurrent transactions that lock several keys on several shards in any order, with one
- * prepare per shard, alongside single-entry commands. No order of events may end in a deadlock.
+ * prepare per shard, alongside single-entry commands. Some send one prepare last, without locks. No
+ * order of events may end in a deadlock.
  */
 import assert from 'node:assert/strict'
 import {
@@ -32,6 +33,8 @@ interface Transaction {
   readonly parts: Part[]
   /** A single-entry command holds no locks and never dies. */
   readonly oneEntry: boolean
+  /** The part that is sent once all others hold their locks. It takes none. */
+  last?: Part
   state: 'running' | 'dying' | 'done'
 }
 
@@ -88,14 +91,17 @@ class LockWorld {
       const reads = keys.filter((key) => !writes.includes(key))
       transaction.parts.push({ transaction, shard, reads, writes, state: 'unsent' })
     }
+    if (!oneEntry && random.float() < 0.4) transaction.last = transaction.parts[0]!
     return transaction
   }
 
   private eventsOf(transaction: Transaction): (() => void)[] {
     if (transaction.state === 'done') return []
     if (transaction.state === 'dying') return [() => this.end(transaction)]
-    const events = transaction.parts
-      .filter((part) => part.state === 'unsent')
+    const { parts, last } = transaction
+    const isLastDue = parts.every((part) => part === last || part.state === 'held')
+    const events = parts
+      .filter((part) => part.state === 'unsent' && (part !== last || isLastDue))
       .map((part) => () => this.attempt(part, this.waiterOf(part)))
     if (transaction.parts.every(({ state }) => state === 'held')) {
       events.push(() => this.end(transaction))
@@ -104,13 +110,14 @@ class LockWorld {
   }
 
   private waiterOf(part: Part): LockWaiter<Part> {
-    const { id, age, oneEntry } = part.transaction
+    const { id, age, oneEntry, last } = part.transaction
     return new LockWaiter(
       part,
       operationKey(id),
       oneEntry ? undefined : timestamp(age),
       10,
       Infinity,
+      !oneEntry && part !== last,
     )
   }
 
@@ -133,7 +140,7 @@ class LockWorld {
       const verdict = shard.queues.wait(waiter, DEFAULT_KEYSPACE, block.key, block.holder)
       assert.notEqual(verdict, 'overloaded')
       if (verdict === 'dies') this.die(part)
-    } else if (transaction.oneEntry) {
+    } else if (!waiter.takesLocks) {
       part.state = 'held'
     } else {
       part.state = 'held'

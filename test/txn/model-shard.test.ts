@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { timestamp, type Timestamp } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import type { Command } from '../../src/shard/messages/command.ts'
+import type { LastStep } from '../../src/txn/last-step.ts'
 import * as real from '../shard/replica.ts'
 import { ModelShard, type Request } from './model-shard.ts'
 
@@ -15,7 +16,8 @@ function commandOf(expiry: Timestamp, request: Request): Command {
   const id = real.operationId(1, expiry)
   switch (request.kind) {
     case 'prepare': {
-      const facts = { requestHash: request.requestHash }
+      const { requestHash, last } = request
+      const facts = { requestHash, ...(last && { last: { ...last, compares: [] } }) }
       return { ...real.prepare(id, [real.put('k', 'v')], { participants: request.list }), ...facts }
     }
     case 'resolve':
@@ -27,6 +29,13 @@ function commandOf(expiry: Timestamp, request: Request): Command {
     case 'forget':
       return { kind: 'forget', ids: [id] }
   }
+}
+
+/** One that commits, one that aborts, and one with a vote that expires at that very moment. */
+function lastStepsAt(now: number): LastStep[] {
+  const step = { after: timestamp(now - 1), leastExpiry: timestamp(now + SECOND) }
+  const abortRecord = { code: 'CONFLICT', message: '' } as const
+  return [step, { ...step, abortRecord }, { ...step, leastExpiry: timestamp(now) }]
 }
 
 describe('a shard that receives the commands of three uses of an id', () => {
@@ -42,6 +51,7 @@ describe('a shard that receives the commands of three uses of an id', () => {
         const request = pick<Request>([
           { kind: 'prepare', list, requestHash: 1 },
           { kind: 'prepare', list, requestHash: 2 },
+          { kind: 'prepare', list, requestHash: 1, last: pick(lastStepsAt(shard.now)) },
           { kind: 'resolve', list: pick([list, []]) },
           { kind: 'abort', list, rejection: { code: 'RETRY', message: '' } },
           { kind: 'commit', at: timestamp(shard.now - pick([1, 5 * SECOND])) },

@@ -5,18 +5,27 @@
 import assert from 'node:assert/strict'
 import { timestamp, type Timestamp } from '../../src/base/ids.ts'
 import type { Random } from '../../src/base/random.ts'
+import type { LastStep } from '../../src/txn/last-step.ts'
 import type { AbortRecord } from '../../src/txn/recovery-actions.ts'
-import type { Participant, ParticipantResponse } from '../../src/txn/types.ts'
+import type { Participant, ParticipantResponse, Vote } from '../../src/txn/types.ts'
 import { sameParticipants } from '../../src/txn/votes.ts'
 
 /** The branch that the transaction took. It is not the default, so losing it is detected. */
 export const BRANCH = false
 
 type List = readonly Participant[]
-type Vote = Extract<ParticipantResponse, { kind: 'prepared' }>
+
+export interface Prepare {
+  readonly kind: 'prepare'
+  readonly list: List
+  readonly requestHash: number
+  /** Default: the expiry. */
+  readonly plan?: number
+  readonly last?: LastStep
+}
 
 export type Request =
-  | { readonly kind: 'prepare'; readonly list: List; readonly requestHash: number }
+  | Prepare
   | { readonly kind: 'resolve'; readonly list: List }
   | { readonly kind: 'commit'; readonly at: Timestamp }
   | { readonly kind: 'abort'; readonly list: List; readonly rejection: AbortRecord }
@@ -31,6 +40,7 @@ type Row = { readonly expiry: Timestamp } & (
 )
 
 const DONE = { kind: 'done' } as const
+const EXPIRED: AbortRecord = { code: 'RETRY', message: 'expired' }
 const FENCED: AbortRecord = { code: 'RETRY', message: 'fenced' }
 
 /** Each call of `apply` is an applied log entry. */
@@ -39,6 +49,8 @@ export class ModelShard {
   clock: number
   /** The commit timestamp of each use that took effect here, by its expiry. */
   readonly applied = new Map<Timestamp, Timestamp>()
+  /** The plan and the request that each of those has applied. */
+  readonly appliedPlans = new Map<Timestamp, string>()
   /** The latest expiry of a use that was answered from the row of an earlier one. */
   private fencedUntil = 0
   private readonly random: Pick<Random, 'float' | 'integer'>
@@ -49,6 +61,8 @@ export class ModelShard {
   }
 
   apply(expiry: Timestamp, request: Request): Response {
+    if (request.kind === 'prepare' && request.last)
+      this.clock = Math.max(this.clock, request.last.after)
     this.clock += this.random.integer(1, 5)
     this.collect()
     const { row } = this
@@ -58,7 +72,7 @@ export class ModelShard {
       return DONE
     }
     if (row === undefined) {
-      if (request.kind === 'prepare') return this.prepare(expiry, request.list, request.requestHash)
+      if (request.kind === 'prepare') return this.prepare(expiry, request)
       if (this.clock > expiry) return { kind: 'gone' }
       return this.reject(expiry, request.kind === 'abort' ? request.rejection : FENCED)
     }
@@ -75,7 +89,8 @@ export class ModelShard {
     if (row.kind === 'rejected' || (row.kind === 'committed' && row.forgotten)) this.row = undefined
   }
 
-  private prepare(expiry: Timestamp, participants: List, requestHash: number): Response {
+  private prepare(expiry: Timestamp, request: Prepare): Response {
+    const { list: participants, requestHash, plan = expiry, last } = request
     const { random, clock } = this
     if (clock > expiry) return { kind: 'no-vote', code: 'OUTCOME_EXPIRED' }
     if (clock <= this.fencedUntil) return this.reject(expiry, FENCED)
@@ -86,12 +101,16 @@ export class ModelShard {
       leastExpiry: timestamp(random.float() < 0.8 ? 0 : clock + random.integer(1, 60)),
       participants,
       succeeded: BRANCH,
-      plan: expiry,
+      plan,
       requestHash,
       results: [],
     }
     this.row = { kind: 'prepared', expiry, vote }
-    return vote
+    if (last === undefined) return vote
+    if (last.leastExpiry !== 0 && clock >= last.leastExpiry) return this.reject(expiry, EXPIRED)
+    if (last.abortRecord === undefined) this.commit(vote.prepareTimestamp)
+    else this.reject(expiry, last.abortRecord)
+    return { ...vote, isFinished: true }
   }
 
   private commit(at: Timestamp): Response {
@@ -102,6 +121,7 @@ export class ModelShard {
     assert.ok(leastExpiry === 0 || at < leastExpiry, 'committed past an expiry that it built on')
     assert.ok(!this.applied.has(row.expiry), 'ONCE: applied once')
     this.applied.set(row.expiry, at)
+    this.appliedPlans.set(row.expiry, `${row.vote.plan} of ${row.vote.requestHash}`)
     this.row = { ...row, kind: 'committed', at, forgotten: false }
     return this.random.float() <= 0.5 ? DONE : responseOf(this.row, [])
   }

@@ -8,7 +8,12 @@ import { SeededRandom } from '../../src/base/random.ts'
 import { Coordinator, type CoordinatorActions } from '../../src/txn/coordinator.ts'
 import { Recovery } from '../../src/txn/recovery.ts'
 import type { Outcome, AnchorParticipant } from '../../src/txn/recovery-actions.ts'
-import { NO_PLAN, type Participant, type ParticipantResponse } from '../../src/txn/types.ts'
+import {
+  NO_PLAN,
+  type Participant,
+  type ParticipantResponse,
+  type Vote,
+} from '../../src/txn/types.ts'
 import { ID, participant, TIMING } from './commit-model.ts'
 
 const DEADLINE_MS = 5_000
@@ -28,6 +33,10 @@ abstract class Script {
 
   readonly actions: CoordinatorActions = {
     prepare: (ticket, index) => this.sent(ticket, index, `prepare ${index}`),
+    prepareLast: (ticket, { after, leastExpiry, abortRecord }) => {
+      const text = `last after ${after} before ${leastExpiry} ${abortRecord?.code ?? ''}`
+      this.sent(ticket, ticket, text.trim())
+    },
     reroute: (_ticket, index) => this.log.push(`reroute ${index}`),
     resolve: (ticket, to, list) =>
       this.sent(ticket, to.shard - 1, `resolve ${to.shard - 1} ${names(list)}`),
@@ -82,12 +91,13 @@ abstract class Script {
 export class CoordinatorScript extends Script {
   readonly machine: Coordinator
 
-  constructor(size: number, anchor: AnchorParticipant = 'any') {
+  constructor(size: number, anchor: AnchorParticipant = 'any', last?: number) {
     super()
     const options = {
       id: ID,
       participants: list(size),
       plan: NO_PLAN,
+      last,
       anchor,
       deadlineMs: DEADLINE_MS,
       timing: TIMING,
@@ -145,7 +155,7 @@ export function prepared(
   participants: readonly Participant[],
   leastExpiry = 0,
   plan = NO_PLAN,
-): ParticipantResponse {
+): Vote {
   return {
     kind: 'prepared',
     prepareTimestamp: timestamp(prepareTimestamp),

@@ -2,8 +2,10 @@
  * The `abort` command ends a transaction that will not commit. It removes the prepare record,
  * releases its locks and writes an abort record, so that a delayed copy of the prepare is rejected.
  */
+import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import { ABORT_CODES } from '../../txn/abort-codes.ts'
 import { voteOf } from '../../txn/participant.ts'
+import type { AbortRecord } from '../../txn/recovery-actions.ts'
 import { outcomeResponse, participantReply, writeAbortRecord } from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { lookUp } from '../evaluation/id-lookup.ts'
@@ -27,16 +29,24 @@ export const abort: CommandDefinition<Abort> = {
   encode(writer, command) {
     writeOperationId(writer, command.id)
     writeList(writer, command.participants, writeParticipant)
-    writer.u8(ABORT_CODES.indexOf(command.abortRecord.code)).utf8(command.abortRecord.message)
+    writeAbortReason(writer, command.abortRecord)
   },
   decode: (reader) => ({
     kind: 'abort',
     id: readOperationId(reader),
     participants: readParticipants(reader),
-    abortRecord: { code: readMember(reader, ABORT_CODES, 'refusal'), message: reader.utf8() },
+    abortRecord: readAbortReason(reader),
   }),
   visit: () => undefined,
   apply: applyAbort,
+}
+
+export function writeAbortReason(writer: ByteWriter, { code, message }: AbortRecord): void {
+  writer.u8(ABORT_CODES.indexOf(code)).utf8(message)
+}
+
+export function readAbortReason(reader: ByteReader): AbortRecord {
+  return { code: readMember(reader, ABORT_CODES, 'refusal'), message: reader.utf8() }
 }
 
 function applyAbort(context: EntryContext, command: Abort): CommandReply {

@@ -77,7 +77,7 @@ function* applyCommit(context: EntryContext, command: Commit): Steps<CommandRepl
   return DONE
 }
 
-function outcomesOf(results: readonly WriteResult[]): readonly WriteOutcome[] {
+export function outcomesOf(results: readonly WriteResult[]): readonly WriteOutcome[] {
   if (results.length === 1 && results[0]!.outcome === 'APPLIED') return APPLIED_ONCE
   return results.map(({ outcome }) => outcome)
 }

@@ -23,6 +23,13 @@ export interface CommandDefinition<C extends Command = Command> {
   encode(writer: ByteWriter, command: C): void
   /** @throws MalformedBytes if the bytes are not a valid encoding of this command */
   decode(reader: ByteReader): C
+  /** Fields that only some commands of the kind have. They follow the others. */
+  readonly extension?: {
+    isIn(command: C): boolean
+    encode(writer: ByteWriter, command: C): void
+    /** Returns `command` with the fields. */
+    decode(reader: ByteReader, command: C): C
+  }
   /**
    * Reports to `visitor` everything that the command accesses, in the order in which apply accesses
    * it. Callers derive from this the keyspaces and rows that the command needs and the locks that

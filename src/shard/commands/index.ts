@@ -48,6 +48,9 @@ const COMMANDS: { readonly [Kind in CommandKind]: CommandDefinition<CommandOf<Ki
   'collect-conflicts': collectConflicts,
 }
 
+/** The evaluation version that introduced extensions. */
+const EXTENSIONS_SINCE = 13
+
 /** The definitions, indexed by command number. */
 export const COMMANDS_BY_NUMBER: readonly CommandDefinition[] = Object.values(COMMANDS)
 COMMANDS_BY_NUMBER.forEach(({ number }, i) =>
@@ -61,7 +64,13 @@ export function definitionOf(command: Command): CommandDefinition {
 
 /** The lowest evaluation version of an entry that may contain this command. */
 export function evaluationNeededBy(command: Command): number {
-  return definitionOf(command).since?.(command) ?? 1
+  const since = definitionOf(command).since?.(command) ?? 1
+  return hasExtension(command) ? Math.max(since, EXTENSIONS_SINCE) : since
+}
+
+/** See `CommandDefinition.extension`. */
+export function hasExtension(command: Command): boolean {
+  return definitionOf(command).extension?.isIn(command) === true
 }
 
 /** Whether this is a client command, whose outcome is recorded under its operation id. */

@@ -6,7 +6,12 @@
 import { knownReply, record } from '../evaluation/replies.ts'
 import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
-import { hasReadSet, stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
+import {
+  hasReadSet,
+  OTHER_BRANCH,
+  stopReply,
+  TransactionWork,
+} from '../evaluation/transaction-work.ts'
 import type { Steps } from '../evaluation/apply-limits.ts'
 import { writeHeads } from '../evaluation/write-heads.ts'
 import { visitOperations } from '../evaluation/receipts.ts'
@@ -50,6 +55,11 @@ export const transact: CommandDefinition<Transact> = {
     then: readList(reader, readTransactOperation),
     otherwise: readList(reader, readTransactOperation),
   }),
+  extension: {
+    isIn: ({ expected }) => expected !== undefined,
+    encode: (writer, { expected }) => void writer.bool(expected!),
+    decode: (reader, command) => ({ ...command, expected: reader.bool() }),
+  },
   visit(command, visitor) {
     for (const check of command.reads) visitor.read(check)
     for (const check of command.ranges) visitor.range(check)
@@ -74,6 +84,8 @@ function* applyTransact(context: EntryContext, command: Transact): Steps<Command
   if (stop !== undefined) return stopReply(context, command, stop)
   const succeeded =
     command.compares.length === 0 || (yield* work.evaluateConditions(command.compares))
+  if (succeeded !== (command.expected ?? succeeded))
+    return stopReply(context, command, OTHER_BRANCH)
   const stopped = yield* work.run(succeeded ? command.then : command.otherwise)
   if (stopped !== undefined) return stopReply(context, command, stopped)
   yield* writeHeads(context, work.writes())

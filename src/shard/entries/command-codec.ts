@@ -9,7 +9,7 @@
 import { ByteReader, ByteWriter, MalformedBytes, UnknownKind } from '../../base/bytes.ts'
 import { FatalError } from '../../base/errors.ts'
 import { type Encoded } from '../../base/gather-list.ts'
-import { COMMANDS_BY_NUMBER, definitionOf, isRecorded } from '../commands/index.ts'
+import { COMMANDS_BY_NUMBER, definitionOf, hasExtension, isRecorded } from '../commands/index.ts'
 import {
   EVALUATION_VERSION,
   type Batch,
@@ -38,6 +38,8 @@ export const BATCH_FORMAT = 2
  * has the hash in its branch instead.
  */
 const REQUEST_HASH_PREFIX = 255
+/** Directly before a command's number: the command ends with its extension. */
+const EXTENSION_PREFIX = 254
 
 const commandWriter = new ByteWriter(4096)
 const batchWriter = new ByteWriter(65536)
@@ -59,8 +61,11 @@ function writeCommand(command: Command): ByteWriter {
   const definition = definitionOf(command)
   if (takesHashPrefix(command) && command.requestHash !== undefined)
     writer.u8(REQUEST_HASH_PREFIX).varint(command.requestHash)
+  const extension = hasExtension(command) ? definition.extension : undefined
+  if (extension !== undefined) writer.u8(EXTENSION_PREFIX)
   writer.u8(definition.number)
   definition.encode(writer, command)
+  extension?.encode(writer, command)
   return writer
 }
 
@@ -153,10 +158,14 @@ function readCommand(reader: ByteReader): Command {
   return Object.assign(command, { requestHash })
 }
 
-function readNumbered(reader: ByteReader, number: number): Command {
+function readNumbered(reader: ByteReader, first: number): Command {
+  const number = first === EXTENSION_PREFIX ? reader.u8() : first
   const definition = COMMANDS_BY_NUMBER[number]
   if (definition === undefined) throw new UnknownKind(`command ${number}`)
-  return definition.decode(reader)
+  const command = definition.decode(reader)
+  if (first !== EXTENSION_PREFIX) return command
+  if (definition.extension === undefined) throw new UnknownKind(`extension of ${command.kind}`)
+  return definition.extension.decode(reader, command)
 }
 
 function takesHashPrefix(command: Command): command is RecordedCommand {

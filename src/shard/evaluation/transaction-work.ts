@@ -46,7 +46,7 @@ import { WRITES, CODECS } from './operations.ts'
 const MERGED_SIDES = 3
 
 /** Why a transaction cannot proceed: a key of another shard, a lock, or a rejection. */
-type Stop =
+export type Stop =
   | { readonly kind: 'stale-epoch' }
   | { readonly kind: 'locked'; readonly block: LockBlock }
   | { readonly kind: 'rejected'; readonly rejection: Rejection }
@@ -64,6 +64,12 @@ interface TentativeWrite {
 
 /** A receipt's dot and lifetime start at the commit. */
 const RECEIPT = { storeDot: true, relativeExpiry: true, rewrittenBytes: 0 }
+
+/** The conditions no longer select the branch that the gateway has planned. */
+export const OTHER_BRANCH: Stop = {
+  kind: 'rejected',
+  rejection: makeRejection('RETRY', 'the result of a condition of the transaction has changed'),
+}
 
 /** The reply for a transaction that cannot proceed. */
 export function stopReply(

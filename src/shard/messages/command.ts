@@ -7,6 +7,7 @@
 import type { Key, KeyspaceId, OperationId, ShardId, Timestamp, Token } from '../../base/ids.ts'
 import type { PartitionRule } from '../../model/token.ts'
 import type { LockRange } from '../../txn/locks.ts'
+import type { LastStep } from '../../txn/last-step.ts'
 import type { AbortCode } from '../../txn/abort-codes.ts'
 import type { CoordinatorId, Participant, Plan, RangeCheck, ReadCheck } from '../../txn/types.ts'
 import type { Epoch, TokenRange } from '../descriptor.ts'
@@ -138,6 +139,11 @@ export type Command =
       readonly compares: readonly Compare[]
       readonly then: readonly TransactOperation[]
       readonly otherwise: readonly TransactOperation[]
+      /**
+       * Set if the command has only one of the branches: the result of `compares` that selects it.
+       * The other result is rejected with `RETRY`. Needs evaluation version 13.
+       */
+      readonly expected?: boolean
     })
   | (Identified & {
       readonly kind: 'prepare'
@@ -155,6 +161,11 @@ export type Command =
       readonly reads: readonly ReadCheck[]
       readonly ranges: readonly RangeCheck[]
       readonly writes: readonly WriteOperation[]
+      /**
+       * Set if all other participants have voted. `compares` are none or all of the transaction's
+       * conditions, whose result must be `succeeded`. Needs evaluation version 13.
+       */
+      readonly last?: LastStep & { readonly compares: readonly Compare[] }
     })
   /** Deletes all live keys in a range of one partition. */
   | (Identified &
@@ -271,6 +282,17 @@ export interface KeyspaceShare {
 
 export type CommandKind = Command['kind']
 export type CommandOf<Kind extends CommandKind> = Extract<Command, { readonly kind: Kind }>
+
+/** Whether the command is a prepare that takes locks, which a last step does not. */
+export function takesLocks(
+  command: Command,
+): command is CommandOf<'prepare'> & { readonly last?: never } {
+  return command.kind === 'prepare' && command.last === undefined
+}
+
+export function isLastStep(command: Command): boolean {
+  return command.kind === 'prepare' && command.last !== undefined
+}
 
 /** Client commands, whose outcomes are recorded for deduplication. */
 export type RecordedCommand = Extract<Command, Identified>

@@ -6,6 +6,7 @@ import {
   withFacts,
   type ParticipantResponse,
   type Rejection,
+  type Vote,
   type WriteResult,
 } from '../../txn/types.ts'
 import {
@@ -63,7 +64,11 @@ const RESPONSES = [
   'no-vote',
   'locked',
   'stale-epoch',
-] as const satisfies readonly ParticipantResponse['kind'][]
+  'finished',
+  'rejected-at',
+] as const satisfies readonly (ParticipantResponse['kind'] | 'finished' | 'rejected-at')[]
+
+const RESERVATION_STATES = ['not-held', 'held', 'held-after-wait'] as const
 
 const NO_VOTE_CODES = ['ALREADY_ANSWERED', 'OUTCOME_EXPIRED'] as const
 const READ_REPLIES = [
@@ -190,7 +195,10 @@ export function encodeReadReply(reply: ReadReply): Buffer {
   }
   writeList(writer, reply.rows, writeRow)
   if (valid) writer.varint(valid.from).varint(valid.until)
-  if (reply.kind === 'reserved') writer.bool(reply.isHeld)
+  if (reply.kind === 'reserved') {
+    const held = reply.hasWaited ? 'held-after-wait' : 'held'
+    writer.u8(RESERVATION_STATES.indexOf(reply.isHeld ? held : 'not-held'))
+  }
   if (reply.kind === 'changes') writer.varint(reply.sent).varint(reply.end)
   if (reply.kind === 'ordered') writeOrderedReply(writer, reply)
   if (reply.kind === 'page') {
@@ -232,7 +240,11 @@ function readReadReply(
     const valid = { from: readTimestamp(reader), until: readTimestamp(reader) }
     return { kind: 'rows', rows, readAt, valid }
   }
-  if (kind === 'reserved') return { kind, rows, readAt, isHeld: reader.bool() }
+  if (kind === 'reserved') {
+    const state = readMember(reader, RESERVATION_STATES, 'reservation state')
+    const reply = { kind, rows, readAt, isHeld: state !== 'not-held' }
+    return state === 'held-after-wait' ? { ...reply, hasWaited: true } : reply
+  }
   if (kind === 'changes') return { kind, rows, readAt, sent: reader.varint(), end: reader.varint() }
   if (kind === 'ordered') return readOrderedReply(reader, rows, readAt)
   const next = reader.bool() ? { token: reader.u32be(), key: readKey(reader) } : undefined
@@ -325,15 +337,21 @@ function readOutcome(reader: ByteReader): WriteOutcome {
   return readMember(reader, OUTCOMES, 'outcome')
 }
 
+function formOf(response: ParticipantResponse): (typeof RESPONSES)[number] {
+  if (response.kind === 'prepared' && response.isFinished) return 'finished'
+  return response.kind === 'rejected' && response.at !== undefined ? 'rejected-at' : response.kind
+}
+
 function writeResponse(to: ByteWriter, response: ParticipantResponse): void {
-  to.u8(RESPONSES.indexOf(response.kind))
+  to.u8(RESPONSES.indexOf(formOf(response)))
   switch (response.kind) {
     case 'prepared':
       to.varint(response.prepareTimestamp).varint(response.leastExpiry)
       writeBranch(to, response)
       writeList(to, response.participants, writeParticipant)
       writeList(to, response.results, writeWriteResult)
-      to.bool(response.inherited === true)
+      if (response.isFinished) writePreviousWrite(to, response.previousWrite)
+      else to.bool(response.inherited === true)
       return
     case 'committed':
       writeBranch(to.varint(response.at), response)
@@ -342,6 +360,7 @@ function writeResponse(to: ByteWriter, response: ParticipantResponse): void {
       return
     case 'rejected':
       writeRejection(to, response.rejection)
+      if (response.at !== undefined) to.varint(response.at)
       return
     case 'other-list':
       writeList(to, response.participants, writeParticipant)
@@ -360,17 +379,29 @@ function writeResponse(to: ByteWriter, response: ParticipantResponse): void {
   }
 }
 
+function writePreviousWrite(to: ByteWriter, write: Vote['previousWrite']): void {
+  to.bool(write !== undefined)
+  if (write !== undefined) to.varint(write.keyspace).latin1(write.key).varint(write.at)
+}
+
+function readFinishedVote(reader: ByteReader, vote: Vote): Vote {
+  if (!reader.bool()) return { ...vote, isFinished: true }
+  const [keyspace, key] = [readKeyspace(reader), readKey(reader)]
+  return { ...vote, isFinished: true, previousWrite: { keyspace, key, at: readTimestamp(reader) } }
+}
+
 function readResponse(reader: ByteReader): ParticipantResponse {
   const kind = readMember(reader, RESPONSES, 'response')
   switch (kind) {
-    case 'prepared': {
+    case 'prepared':
+    case 'finished': {
       const prepareTimestamp = readTimestamp(reader)
       const leastExpiry = readTimestamp(reader)
       const branch = readBranch(reader)
       const participants = readParticipants(reader)
       const results = readList(reader, readWriteResult)
       const vote = {
-        kind,
+        kind: 'prepared',
         prepareTimestamp,
         leastExpiry,
         participants,
@@ -378,6 +409,7 @@ function readResponse(reader: ByteReader): ParticipantResponse {
         plan: branch.plan,
         results,
       } as const
+      if (kind === 'finished') return withFacts(readFinishedVote(reader, vote), branch)
       return withFacts(reader.bool() ? { ...vote, inherited: true as const } : vote, branch)
     }
     case 'committed': {
@@ -388,6 +420,8 @@ function readResponse(reader: ByteReader): ParticipantResponse {
     }
     case 'rejected':
       return { kind, rejection: readRejection(reader) }
+    case 'rejected-at':
+      return { kind: 'rejected', rejection: readRejection(reader), at: readTimestamp(reader) }
     case 'other-list':
       return { kind, participants: readParticipants(reader) }
     case 'no-vote':

@@ -100,6 +100,11 @@ export interface ReservedKey extends KeyRef {
   readonly withRow: boolean
   /** Reserved in place of the key, whose partition it is in. */
   readonly range?: LockRange
+  /**
+   * Reserves a turn to commit a write of the key, which delays only others that ask for such a
+   * turn. Needs cluster version 17.
+   */
+  readonly isCommitTurn?: true
 }
 
 /** Reserves keys of one shard for the transaction `id`; see txn/reservations.ts. */
@@ -286,6 +291,8 @@ export type ReadReply =
       /** One per key with `withRow`; none if they are too large. */
       readonly rows: readonly ReadRow[]
       readonly readAt: Timestamp
+      /** Only for commit turns: another transaction was ahead. */
+      readonly hasWaited?: true
     }
   | {
       readonly kind: 'export'

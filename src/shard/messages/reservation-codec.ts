@@ -17,7 +17,7 @@ import type { ReservationRead, ReservedKey } from './request.ts'
 /** The index is the wire value, so only append to this list. */
 const MODES = ['update', 'read', 'write'] as const satisfies readonly ReservationMode[]
 /** What is wanted besides the key. Likewise only append. */
-const EXTENTS = ['key', 'row', 'range'] as const
+const EXTENTS = ['key', 'row', 'range', 'commit-turn'] as const
 
 export function writeReservationRead(writer: ByteWriter, read: ReservationRead): void {
   writeOperationId(writer, read.id)
@@ -27,9 +27,10 @@ export function writeReservationRead(writer: ByteWriter, read: ReservationRead):
 }
 
 function writeReservedKey(writer: ByteWriter, reserved: ReservedKey): void {
-  const { keyspace, key, mode, withRow, range } = reserved
+  const { keyspace, key, mode, withRow, range, isCommitTurn } = reserved
   writer.varint(keyspace).latin1(key).u8(MODES.indexOf(mode))
-  writer.u8(EXTENTS.indexOf(range ? 'range' : withRow ? 'row' : 'key'))
+  const extent = range ? 'range' : withRow ? 'row' : 'key'
+  writer.u8(EXTENTS.indexOf(isCommitTurn ? 'commit-turn' : extent))
   if (range) writer.u32be(range.token).latin1(range.start).latin1(range.end)
 }
 
@@ -57,6 +58,7 @@ function readReservedKey(reader: ByteReader): ReservedKey {
   const mode = readMember(reader, MODES, 'reservation mode')
   const extent = readMember(reader, EXTENTS, 'reservation extent')
   const reserved = { keyspace, key, mode, withRow: extent === 'row' }
+  if (extent === 'commit-turn') return { ...reserved, isCommitTurn: true }
   if (extent !== 'range') return reserved
   const bounds = { token: token(reader.u32be()), start: readKey(reader), end: readKey(reader) }
   return { ...reserved, range: { keyspace, ...bounds } }

@@ -25,6 +25,7 @@ import { KEYSPACES } from './keyspaces.ts'
 import { LAGGING_NODES } from './lagging-nodes.ts'
 import { LARGE_SHARDS } from './large-shards.ts'
 import { LARGE_VALUES_GROUP } from './large-values.ts'
+import { LAST_STEPS } from './last-steps.ts'
 import { LIST_DELTAS_GROUP } from './list-deltas.ts'
 import { LIVE_QUERIES } from './live-queries.ts'
 import { LOST_SHARDS } from './lost-shards.ts'
@@ -77,6 +78,7 @@ export const GROUPS: readonly MutantGroup[] = [
   RESERVATIONS_GROUP,
   READ_INTERVALS,
   REFUSALS,
+  LAST_STEPS,
   CONFLICTS,
   OFFLINE,
   RECEIPTS_GROUP,

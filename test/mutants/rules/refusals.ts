@@ -94,8 +94,8 @@ export const REFUSALS: MutantGroup = {
       name: 'yes-vote-outlives-abort',
       rule: 'yes votes vouch for reads only if nothing but the refusal can have released them',
       where: 'src/txn/votes.ts',
-      find: "this.hasOnlyFinalRejections && this.finalCode !== 'several'",
-      put: 'this.complete',
+      find: 'hasOneCode && !this.hasLost',
+      put: 'true',
       caughtBy: VOTES,
     },
     {

@@ -86,7 +86,7 @@ export const VERSIONS: MutantGroup = {
       rule: 'a leader logs no command that a replica may not support',
       where: 'src/server/store/replica/proposals.ts',
       find: `if (evaluationNeededBy(command) > conditions.settings.evaluationVersion)
-      return NEEDS_NEWER_VERSION
+      return hasExtension(command) ? MAP_IS_BEHIND : NEEDS_NEWER_VERSION
 `,
       put: '',
       caughtBy: { tests: ['test/server/store/replica/proposals.test.ts'] },

@@ -34,6 +34,7 @@ import type { WriteOperation } from '../../../shard/messages/command.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import type { LimitName } from '../../../flow/limits.ts'
 import type { WaitQueueOptions } from '../../../flow/wait-queue.ts'
+import { ContendedKeys } from './contended-keys.ts'
 import { FormerKeyspaces, locationsIn, type KeyLocation } from './former-keyspaces.ts'
 
 /** Maximum request timeout: 24 days. A timer of more than 2^31 ms would fire immediately. */
@@ -88,6 +89,7 @@ export class GatewayContext {
   readonly walks: Turns<KeyspaceId>
   /** Mints operation ids for unary calls that supply none. */
   readonly ids: OperationIds
+  readonly contended: ContendedKeys
 
   constructor(options: GatewayOptions) {
     this.options = options
@@ -95,6 +97,7 @@ export class GatewayContext {
     this.formerKeyspaces = new FormerKeyspaces(options.cluster.view)
     const { clientId, monotonic, clock } = options
     this.ids = new OperationIds(Buffer.from(clientId, 'hex'), monotonic, () => clock.peek())
+    this.contended = new ContendedKeys(monotonic)
   }
 
   /** For a queue of this limit. */

@@ -15,7 +15,8 @@ import { runInScope, type RequestScope } from '../../../flow/request-scope.ts'
 import type { CommandOf } from '../../../shard/messages/command.ts'
 import type { UnforgottenCommit } from '../../../shard/state/outcomes.ts'
 import type { CommandReply } from '../../../shard/messages/request.ts'
-import { Coordinator } from '../../../txn/coordinator.ts'
+import { Coordinator, type FinalRejections } from '../../../txn/coordinator.ts'
+import type { LastStep } from '../../../txn/last-step.ts'
 import type {
   AbortRecord,
   AnchorParticipant,
@@ -29,6 +30,7 @@ import type {
   Plan,
   Rejection,
   RejectedWrite,
+  Vote,
   WriteResult,
 } from '../../../txn/types.ts'
 import { Deadlines, type Expiring } from '../../../base/deadlines.ts'
@@ -89,6 +91,20 @@ export interface PlannedTransaction {
   readonly plan: Plan
   readonly anchor: AnchorParticipant
   readonly prepares: readonly ParticipantPrepare[]
+  readonly last: LastParticipant | undefined
+  /** Called if the prepare of this participant has lost to another transaction. */
+  readonly onLoss: (index: number) => void
+}
+
+/** The participant that goes last (txn/last-step.ts). */
+export interface LastParticipant {
+  readonly index: number
+  readonly commandOf: (
+    step: LastStep,
+    rejections: FinalRejections,
+  ) => CommandOf<'prepare'> | Promise<CommandOf<'prepare'>>
+  /** Called if the last step has recorded the outcome. */
+  readonly onFinished: (vote: Vote) => void
 }
 
 /** The prepare command for one participant. */
@@ -149,14 +165,11 @@ export class TransactionRunner {
   }
 
   /** Runs two-phase commit. It has a result at the deadline at the latest. */
-  commit(
-    { id, mapVersion, participants, plan, anchor, prepares }: PlannedTransaction,
-    { deadlineMs, scope }: Caller,
-  ): Promise<TransactionResult> {
+  commit(planned: PlannedTransaction, { deadlineMs, scope }: Caller): Promise<TransactionResult> {
     const { clock, random, latestTimestamp } = this.options
     const now = clock.monotonicMs()
-    const execution = new ProtocolExecution(this, id, participants, prepares, scope)
-    execution.mapVersion = mapVersion
+    const { id, participants, plan, anchor, prepares, last } = planned
+    const execution = new ProtocolExecution(this, id, participants, planned, scope)
     this.committing++
     execution.onFinished = () => this.committing--
     const requestHash = prepares[0]?.prepare.requestHash
@@ -167,6 +180,7 @@ export class TransactionRunner {
         plan,
         anchor,
         requestHash,
+        last: last?.index,
         latestTimestamp,
         deadlineMs,
         timing: timingFor(participants.length),
@@ -195,7 +209,7 @@ export class TransactionRunner {
     participants: readonly Participant[],
     { deadlineMs, scope }: Caller,
   ): Promise<Outcome> {
-    const execution = new ProtocolExecution(this, id, participants, [], scope)
+    const execution = new ProtocolExecution(this, id, participants, undefined, scope)
     const recovery = this.recoveryOf(execution, participants, 'keys', deadlineMs)
     return new Promise((resolve) => {
       this.awaitDecision(execution, deadlineMs, resolve)
@@ -251,7 +265,7 @@ export class TransactionRunner {
     if (inFlight.has(key) || inFlight.size >= limit) return
     inFlight.add(key)
     const now = this.options.clock.monotonicMs()
-    const execution = new ProtocolExecution(this, id, participants, [])
+    const execution = new ProtocolExecution(this, id, participants, undefined)
     execution.onFinished = () => inFlight.delete(key)
     const recovery = this.recoveryOf(execution, participants, 'list', now + RECOVERY_TIMEOUT_MS)
     this.begin(execution, recovery, () => start(recovery, now))
@@ -350,12 +364,12 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   machine!: Machine
   /** Monotonic time at which the client receives whatever is known by then, in milliseconds. */
   deadlineMs = Infinity
-  mapVersion: number | undefined = undefined
   onDecided: (outcome: Outcome) => void = () => undefined
   onFinished: () => void = () => undefined
   private readonly runner: TransactionRunner
   readonly id: OperationId
-  private readonly prepares: readonly ParticipantPrepare[]
+  /** Undefined for a recovery. */
+  private readonly planned: PlannedTransaction | undefined
   private readonly stepTimeoutMs: number
   private readonly scope: RequestScope | undefined
   private isAbandoned = false
@@ -368,13 +382,13 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     runner: TransactionRunner,
     id: OperationId,
     participants: readonly Participant[],
-    prepares: readonly ParticipantPrepare[],
+    planned: PlannedTransaction | undefined,
     scope?: RequestScope,
   ) {
     this.scope = scope
     this.runner = runner
     this.id = id
-    this.prepares = prepares
+    this.planned = planned
     this.stepTimeoutMs = STEP_TIMEOUT_MS + extraTimeMs(participants.length)
   }
 
@@ -413,8 +427,25 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   // ---- actions of the state machine; `ticket` matches a response to its request
 
   prepare(ticket: number, index: number): void {
-    const { participant, prepare } = this.prepares[index]!
+    const { participant, prepare } = this.planned!.prepares[index]!
     this.send(ticket, participant, prepare)
+  }
+
+  prepareLast(ticket: number, step: LastStep, rejections: FinalRejections): void {
+    const { last, participants } = this.planned!
+    const send = (command: CommandOf<'prepare'>): void =>
+      this.send(ticket, participants[last!.index]!, command)
+    const command = last!.commandOf(step, rejections)
+    if (!(command instanceof Promise)) send(command)
+    else {
+      command.then(
+        (built) => this.event(() => send(built)),
+        (bug: unknown) =>
+          this.event(() => {
+            throw bug
+          }),
+      )
+    }
   }
 
   reroute(ticket: number, index: number): void {
@@ -422,7 +453,7 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     this.runner.options.scheduler.after(REROUTE_PAUSE_MS, () => {
       const { machine } = this
       if (machine.isDone || !(machine instanceof Coordinator)) return
-      const isSingleShard = this.prepares[index]!.isSingleShard()
+      const isSingleShard = this.planned!.prepares[index]!.isSingleShard()
       this.event(() => machine.rerouted(this.now, ticket, isSingleShard))
     })
   }
@@ -490,12 +521,25 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     const deadlineMs = this.now + (isPrepare ? this.stepTimeoutMs : COMPLETION_TIMEOUT_MS)
     const done = (result: CommandReply | RingKvError): void => {
       if (name !== undefined) this.open.delete(name)
+      if (isPrepare) this.reportContention(ticket, result)
       this.event(() => this.onResult(ticket, result))
     }
-    const { mapVersion } = this
+    const mapVersion = this.planned?.mapVersion
     this.runner.options.router.proposeStep(participant.token, command, deadlineMs, done, {
       mapVersion,
     })
+  }
+
+  /** The ticket of a prepare is the index of its participant. */
+  private reportContention(index: number, result: CommandReply | RingKvError): void {
+    const { last, onLoss } = this.planned!
+    if (result instanceof RingKvError) {
+      if (result.code === 'RETRY') onLoss(index)
+    } else if (result.kind === 'participant') {
+      const { response } = result
+      if (response.kind === 'prepared' && response.isFinished) last!.onFinished(response)
+      else if (response.kind === 'rejected' && response.rejection.code === 'RETRY') onLoss(index)
+    }
   }
 
   private onResult(ticket: number, result: CommandReply | RingKvError): void {

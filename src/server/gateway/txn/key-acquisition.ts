@@ -40,12 +40,19 @@ export interface AcquisitionRequest {
   readonly isOrdered: boolean
   /** The minimum read timestamp. */
   readonly floor: Timestamp
+  /**
+   * The caller reads the keys by itself. Their shards are asked again like those with rows, because
+   * last steps pass a reservation until then.
+   */
+  readonly readsLater?: boolean
 }
 
 export interface Grant {
   /** By `qualifiedKey`. Rows that are too large are missing. */
   readonly rows: ReadonlyMap<string, ReadRow>
   readonly readAt: Timestamp
+  /** Only for commit turns: another transaction was ahead. */
+  readonly hasWaited?: true
 }
 
 type Terms = Pick<ReserveRead, 'keys' | 'isOrdered' | 'isLast' | 'at'>
@@ -53,16 +60,18 @@ type Terms = Pick<ReserveRead, 'keys' | 'isOrdered' | 'isLast' | 'at'>
 /** Returns undefined if the request must be repeated. It keeps what it has acquired. */
 export async function acquireKeys(
   call: ShardCaller,
-  { id, age, shards, isOrdered, floor }: AcquisitionRequest,
+  { id, age, shards, isOrdered, floor, readsLater }: AcquisitionRequest,
 ): Promise<Grant | undefined> {
   const { context } = call
   const waitUntilMs = context.nowMs + Math.min(RESERVATION_WAIT_MS, waitLeftMs(call))
   const rows = new ReservedRows(shards, floor)
+  const waited: ShardKeys[] = []
   /** Returns the shard's read timestamp if it has granted its keys. */
   const ask = async (shard: ShardKeys, terms: Terms): Promise<Timestamp | undefined> => {
     const waitMs = Math.max(0, Math.ceil(waitUntilMs - context.nowMs))
     const reply = await call.readSpan(shard.tokens, { kind: 'reserve', id, age, waitMs, ...terms })
     if (reply?.isHeld !== true) return undefined
+    if (reply.hasWaited) waited.push(shard)
     if (terms.keys.some(isRead)) rows.add(shard, reply)
     return reply.readAt
   }
@@ -85,6 +94,12 @@ export async function acquireKeys(
       if (keys.some(({ range }) => range)) rows.raise(readAt)
       acquired.push(...shard.tokens)
     }
+    if (readsLater === true) {
+      const terms = { isOrdered: false, isLast: true, at: floor }
+      const asked = shards.slice(0, -1).map((shard) => ask(shard, { keys: shard.keys, ...terms }))
+      if ((await Promise.all(asked)).includes(undefined)) return undefined
+    }
+    if (waited.length > 0) return { ...rows.grant(context), hasWaited: true }
     for (let rereads = 0; ; rereads++) {
       const outdated = rows.outdated()
       if (outdated.length === 0) return rows.grant(context)

@@ -33,7 +33,7 @@ import type { EvaluationRules } from '../../../versions/evaluation-rules.ts'
 /** The body of a transaction, in the form that a single shard can execute as one command. */
 export type Transaction = Pick<
   CommandOf<'transact'>,
-  'reads' | 'ranges' | 'compares' | 'then' | 'otherwise'
+  'reads' | 'ranges' | 'compares' | 'then' | 'otherwise' | 'expected'
 >
 
 export interface OneShardPlan {
@@ -117,6 +117,7 @@ export function planTransaction(
 
 /**
  * Chooses the branch of a one-shot transaction from the result of its read phase, and plans it.
+ * @param checksResults whether shards can check that conditions still have their result
  * @throws RingKvError KEYSPACE_UNKNOWN
  */
 export function planBranch(
@@ -124,6 +125,7 @@ export function planBranch(
   { compares, then, otherwise }: Transaction,
   readPhase: ReadPhaseResult,
   evaluation?: EvaluationRules,
+  checksResults = false,
 ): OneShardPlan | MultiShardPlan | ValidationPlan {
   const { rows } = readPhase
   const succeeded = compares.every((compare) =>
@@ -140,11 +142,13 @@ export function planBranch(
   const tokens = tokensOf(locator, [...compares, ...operations])
   if (isSingleShard(locator.shards, tokens)) {
     // The chosen branch fits in one shard although the whole transaction does not, so one entry
-    // decides the operation id. The shard validates all compared keys, and therefore takes the same
-    // branch and records it.
-    const reads = readSetOf(compares, [], readPhase)
+    // decides the operation id. The shard rejects it unless the conditions select the same
+    // branch, and records that.
     const chosen = succeeded ? { then, otherwise: [] } : { then: [], otherwise }
-    return { kind: 'one-shard', transaction: { reads, ranges: [], compares, ...chosen }, tokens }
+    const guard = checksResults
+      ? { reads: [], expected: succeeded }
+      : { reads: readSetOf(compares, [], readPhase) }
+    return { kind: 'one-shard', transaction: { ...guard, ranges: [], compares, ...chosen }, tokens }
   }
   return {
     kind: 'multi-shard',

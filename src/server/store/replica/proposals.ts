@@ -13,14 +13,15 @@
 import { HighChurnMap } from '../../../base/high-churn-map.ts'
 import { operationKey, timestamp, type KeyspaceId, type Timestamp } from '../../../base/ids.ts'
 import { NONE } from '../../../raft/index.ts'
-import { evaluationNeededBy, isRecorded } from '../../../shard/commands/index.ts'
+import { evaluationNeededBy, hasExtension, isRecorded } from '../../../shard/commands/index.ts'
 import { encodeBatch } from '../../../shard/entries/command-codec.ts'
 import { collectKeyspaces } from '../../../shard/entries/named-keyspaces.ts'
-import type {
-  Batch,
-  Command,
-  KeyspaceRules,
-  RecordedCommand,
+import {
+  takesLocks,
+  type Batch,
+  type Command,
+  type KeyspaceRules,
+  type RecordedCommand,
 } from '../../../shard/messages/command.ts'
 import type { Read } from '../../../shard/messages/request.ts'
 import { FEW_RECORDS } from '../../../shard/state/outcomes.ts'
@@ -60,6 +61,12 @@ const BATCH_COMMANDS_MAX = 1024
 const NEEDS_NEWER_VERSION = rejected(
   'UNIMPLEMENTED',
   'this request needs a newer cluster version: upgrade the nodes that "kvctl cluster show" lists, if any, and run "kvctl cluster finalize"',
+)
+
+/** A gateway adds an extension by itself, once its own map has the cluster version for it. */
+const MAP_IS_BEHIND = rejected(
+  'STALE_EPOCH',
+  "the shard's leader does not know the new cluster version yet",
 )
 
 /** One entry that this leader proposed. */
@@ -126,7 +133,7 @@ export class Proposals {
 
   /** Whether a prepare, which may acquire locks, is open or in flight. */
   get hasPendingPrepares(): boolean {
-    return this.hasPending(({ command }) => command.kind === 'prepare')
+    return this.hasPending(({ command }) => takesLocks(command))
   }
 
   /** Whether any open or in-flight call passes the test. */
@@ -177,6 +184,9 @@ export class Proposals {
       return
     }
     if (command.kind === 'commit') this.replica.environment.clock.merge(command.at)
+    // The timestamp of a last step is the commit timestamp, so it must exceed all other votes.
+    if (command.kind === 'prepare' && command.last)
+      this.replica.environment.clock.merge(command.last.after)
     // Every later write must be above the restored versions.
     if ('asOf' in command) this.replica.environment.clock.merge(command.asOf)
     if (command.kind === 'split') this.splitsOpen++
@@ -342,7 +352,7 @@ export class Proposals {
     const { conditions, clock } = environment
     // Some replicas may not support the command yet.
     if (evaluationNeededBy(command) > conditions.settings.evaluationVersion)
-      return NEEDS_NEWER_VERSION
+      return hasExtension(command) ? MAP_IS_BEHIND : NEEDS_NEWER_VERSION
     if (command.kind === 'import') return diskRejection(this.replica)
     if (!isRecorded(command)) return undefined
     if (!conditions.outcomes.hasRoom(machine) && !this.fitsFullTable(command)) {

@@ -11,7 +11,7 @@ import { operationKey, timestamp, type KeyRef } from '../../../base/ids.ts'
 import type { MembersResponse, MembersRequest } from '../../../net/peer/transport.ts'
 import type { ReadState } from '../../../raft/index.ts'
 import type { ReleasedLocks } from '../../../shard/evaluation/entry-context.ts'
-import type { Batch, CommandOf } from '../../../shard/messages/command.ts'
+import { takesLocks, type Batch, type CommandOf } from '../../../shard/messages/command.ts'
 import type { CommandReply } from '../../../shard/messages/request.ts'
 import type { CommandCall, ReadCall } from '../../common/calls/calls.ts'
 import { DeferredForgets } from './txn/deferred-forgets.ts'
@@ -53,7 +53,7 @@ export class ShardLeader {
     this.replica = replica
     this.term = replica.raft.term
     this.proposals = new Proposals(replica, ({ command }) => {
-      if (command.kind === 'prepare') this.lockWaiters.released(command.id)
+      if (takesLocks(command)) this.lockWaiters.released(command.id)
     })
     this.forgets = new DeferredForgets(this.proposals)
     this.lockWaiters = new LockWaiters(
@@ -258,14 +258,14 @@ export class ShardLeader {
   }
 
   private propose(call: CommandCall): void {
-    if (call.command.kind === 'prepare' && this.split.defersPrepares) {
+    if (takesLocks(call.command) && this.split.defersPrepares) {
       this.split.defer(call)
       return
     }
     const { reservations } = this
     if (reservations !== undefined && !this.isDuplicate(call) && reservations.intercept(call)) {
       // A lock queue may have let this prepare go ahead, and would wait for it forever.
-      if (call.command.kind === 'prepare') this.lockWaiters.released(call.command.id)
+      if (takesLocks(call.command)) this.lockWaiters.released(call.command.id)
       return
     }
     const block = this.proposals.locks.blockerOf(call.command)
@@ -274,7 +274,7 @@ export class ShardLeader {
       this.lockWaiters.wait(call, { id: holder.id, age: holder.age, keyspace, key })
       return
     }
-    if (call.command.kind === 'prepare' && !this.hasMemoryFor(call, call.command)) {
+    if (takesLocks(call.command) && !this.hasMemoryFor(call, call.command)) {
       this.lockWaiters.released(call.command.id)
       return
     }
@@ -321,7 +321,7 @@ export class ShardLeader {
    */
   private isDuplicate({ command }: CommandCall): boolean {
     const { machine } = this.replica
-    return 'id' in command && command.kind !== 'prepare' && machine.isRecorded(command.id)
+    return 'id' in command && !takesLocks(command) && machine.isRecorded(command.id)
   }
 
   private completeCalls(
@@ -344,7 +344,7 @@ export class ShardLeader {
         deferred.push(call)
         continue
       }
-      if (call.command.kind === 'prepare' && !acquiredLocks(reply)) {
+      if (takesLocks(call.command) && !acquiredLocks(reply)) {
         this.lockWaiters.released(call.command.id)
         this.reservations?.release(operationKey(call.command.id))
       }

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { keyOfText } from '../../../../src/base/ids.ts'
 import { DEFAULT_SETTINGS } from '../../../../src/placement/state/settings.ts'
-import { OneShotReservations } from '../../../../src/server/gateway/txn/one-shot-reservations.ts'
+import { withReservations } from '../../../../src/server/gateway/txn/one-shot-reservations.ts'
+import { ContendedKeys } from '../../../../src/server/gateway/shared/contended-keys.ts'
 import { reservedReply } from '../../../../src/server/store/replica/txn/reservation-grants.ts'
 import type { RoutedRequest } from '../../../../src/server/common/routing/routed-request.ts'
 import type { ReserveRead } from '../../../../src/shard/messages/request.ts'
@@ -26,11 +27,12 @@ async function startWithin(timeoutMs: number) {
   }
   const context = {
     router: fakeRouter(send),
+    contended: new ContendedKeys({ monotonicMs: () => nowMs }),
     shards: { slotOf: (token: number) => token },
     tokenOf: (_keyspace: number, key: string) => (key === 'a' ? 0 : 1),
     cluster: {
       limits: { transactionParticipants: 2 },
-      view: { settings: DEFAULT_SETTINGS },
+      view: { settings: DEFAULT_SETTINGS, clusterVersion: { number: 17 } },
     },
     options: { access: { isSecure: false } },
     get nowMs() {
@@ -48,7 +50,7 @@ async function startWithin(timeoutMs: number) {
     writeIdentity: { id: operationId(1), resent: false },
   }
   const run = () => Promise.resolve(runs.push(nowMs))
-  await new OneShotReservations(context as never).holding(call as never, true, run)
+  await withReservations(call as never, true, run)
   return { waits, runs }
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
-import { OneShotReservations } from '../../../../src/server/gateway/txn/one-shot-reservations.ts'
+import { Meters } from '../../../../src/metrics/meters.ts'
 import { TransactionCall } from '../../../../src/server/gateway/txn/transaction-call.ts'
 import { keysOfShards, RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 
@@ -10,7 +10,7 @@ describe('a burst of cross-shard one-shot transactions', () => {
   it('runs at most 128 at once on a gateway, and commits them all', async () => {
     const cluster = await RigCluster.started({ nodes: 1, seed: 4, settings: { initialShards: 2 } })
     const client = cluster.client(1)
-    const started = sinon.spy(OneShotReservations.prototype, 'holding')
+    const started = sinon.spy(Meters.prototype, 'transactionStarted')
     let mostRunning = 0
     const encode = sinon.stub(TransactionCall.prototype, 'encode').callsFake(function (outcome) {
       mostRunning = Math.max(mostRunning, started.callCount - encode.callCount + 1)

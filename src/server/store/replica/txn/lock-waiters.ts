@@ -13,7 +13,11 @@ import {
 } from '../../../../base/ids.ts'
 import type { Limit } from '../../../../flow/limits.ts'
 import { LockWaiter, LockQueues, type WaitHolder } from '../../../../txn/lock-queues.ts'
-import type { Command, WriteOperation } from '../../../../shard/messages/command.ts'
+import {
+  takesLocks,
+  type Command,
+  type WriteOperation,
+} from '../../../../shard/messages/command.ts'
 import {
   refusedBy,
   rejected,
@@ -145,7 +149,14 @@ export class LockWaiters {
       const { command } = call
       const id = 'id' in command ? operationKey(command.id) : ''
       const age = command.kind === 'prepare' ? command.age : undefined
-      waiter = new LockWaiter(call, id, age, call.bytes.length, call.deadlineMs)
+      waiter = new LockWaiter(
+        call,
+        id,
+        age,
+        call.bytes.length,
+        call.deadlineMs,
+        takesLocks(command),
+      )
       this.waiters.set(call, waiter)
     }
     return waiter

@@ -15,7 +15,7 @@
 import { timestamp, type OperationId } from '../../../../base/ids.ts'
 import { OperationMap } from '../../../../base/operation-map.ts'
 import { tokenOf } from '../../../../model/token.ts'
-import type { Command, CommandOf } from '../../../../shard/messages/command.ts'
+import { takesLocks, type Command, type CommandOf } from '../../../../shard/messages/command.ts'
 import type { ShardMachine } from '../../../../shard/machine.ts'
 import { LockTable, type Footprint, type LockBlock } from '../../../../txn/locks.ts'
 import type { NodeConditions } from '../node-conditions.ts'
@@ -68,7 +68,7 @@ export class ProjectedLocks {
    * Records a command that was queued behind all earlier ones, after `blockerOf` found no blocker.
    */
   proposed(command: Command): void {
-    if (command.kind === 'prepare') this.acquire(command)
+    if (takesLocks(command)) this.acquire(command)
     else if (isCommitOrAbort(command)) {
       this.releasing.set(command.id, command)
       this.acquiring.release(command.id)
@@ -80,7 +80,7 @@ export class ProjectedLocks {
    * effect.
    */
   completed(command: Command): void {
-    if (command.kind === 'prepare') this.acquiring.release(command.id)
+    if (takesLocks(command)) this.acquiring.release(command.id)
     else if (isCommitOrAbort(command)) this.releasing.delete(command.id)
   }
 

@@ -9,7 +9,7 @@
  */
 import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../../../base/ids.ts'
 import { runInScope, type RequestScope } from '../../../../flow/request-scope.ts'
-import type { CommandOf } from '../../../../shard/messages/command.ts'
+import { isLastStep, type Command, type CommandOf } from '../../../../shard/messages/command.ts'
 import type { ReadRow, ReservedKey, ReserveRead } from '../../../../shard/messages/request.ts'
 import { overlaps, type LockHolder, type LockRange } from '../../../../txn/locks.ts'
 import type { CallRejection, ReadCall, ReadOutcome } from '../../../common/calls/calls.ts'
@@ -71,16 +71,19 @@ export class ReservationGrants {
     for (const { call } of this.waiting.splice(0)) call.onReadOutcome(rejection)
   }
 
-  /** Blind writers share their keys with other writes, so they wait for none. */
+  /** Blind writers share their keys with other writes, so they wait for none. Nor do turns. */
   private isBeingWritten(read: ReserveRead): boolean {
-    const reading = read.keys.filter(({ mode }) => mode !== 'write')
+    const reading = read.keys.filter(({ mode, isCommitTurn }) => mode !== 'write' && !isCommitTurn)
     if (reading.some(({ range }) => range && this.isRangeBeingWritten(range))) return true
     const keys = reading.filter(({ range }) => range === undefined)
     if (keys.some((key) => this.isLocked(key, read.at))) return true
     const names = new Set(keys.map(nameOf))
     const { keyspaces } = this.replica.environment.conditions.settings
-    return this.proposals.hasPending(({ command }) =>
-      writtenNames(command, names, keyspaces).some((name) => names.has(name)),
+    // Last steps pass the reservation until its rows are asked for (shard-reservations.ts).
+    const counts = (command: Command): boolean => read.isLast || !isLastStep(command)
+    return this.proposals.hasPending(
+      ({ command }) =>
+        counts(command) && writtenNames(command, names, keyspaces).some((name) => names.has(name)),
     )
   }
 

@@ -3,16 +3,31 @@
  * reserve, renew and release keys and ranges, and the commands that would write a reserved one.
  *
  * A reservation belongs to an operation id, so the commit with that id passes it and ends it.
+ *
+ * A last step (txn/last-step.ts) holds locks on other shards, for which a holder may be waiting:
+ *
+ * - It passes a holder that is still acquiring its keys. That one reads its rows afterwards.
+ * - It waits for any other holder, but only briefly, since the holder's function may read one of
+ *   the locked keys. It is then rejected, which releases its locks.
+ *
+ * A commit turn is reserved under a name of its own. Turns are taken after all other reservations,
+ * and their holder only commits, so they add no cycle.
  */
-import { operationKey, type KeyRef } from '../../../../base/ids.ts'
+import { operationKey, timestamp, type KeyRef } from '../../../../base/ids.ts'
 import { currentScope } from '../../../../flow/request-scope.ts'
 import {
   RESERVATION_LEASE_MS,
   RESERVATION_MARGIN_MS,
+  RESERVATION_WAIT_MS,
   STARVATION_MICROS,
 } from '../../../../base/reservation-limits.ts'
 import { isRecorded } from '../../../../shard/commands/index.ts'
-import type { Command, RecordedCommand } from '../../../../shard/messages/command.ts'
+import {
+  isLastStep,
+  takesLocks,
+  type Command,
+  type RecordedCommand,
+} from '../../../../shard/messages/command.ts'
 import type { ReservationRead, ReserveRead } from '../../../../shard/messages/request.ts'
 import {
   ReservationTable,
@@ -26,6 +41,7 @@ import {
   type CallRejection,
   type CommandCall,
   type ReadCall,
+  type ReadOutcome,
 } from '../../../common/calls/calls.ts'
 import { nameOf, writtenNames, writtenRanges } from '../command-keys.ts'
 import type { LeaderReads } from '../read/leader-reads.ts'
@@ -43,11 +59,17 @@ const CLAIM_BYTES = 100
  */
 const WRITE_MARGIN_SHARE = 0.25
 const WRITE_MARGIN_MS = 100
+/** Starts the name of a commit turn, before that of its key. */
+const TURN_MARK = '~'
 
 /** Thousands of requests are ahead, and frequent retries would slow them down. */
 const LONG_QUEUE = { message: 'too many transactions wait for this key', retryAfterMs: 3000 }
 const DIED = rejected('RETRY', 'another transaction has reserved a key; try again')
 const ENDED = rejected('RETRY', 'the transaction with this operation id has ended')
+const TURN_AFTER_WAIT: ReadOutcome = {
+  kind: 'read',
+  reply: { kind: 'reserved', isHeld: true, hasWaited: true, rows: [], readAt: timestamp(0) },
+}
 
 type Request = ReservationRequest & (Grant | { readonly write: CommandCall })
 
@@ -61,6 +83,8 @@ export class ShardReservations {
   private readonly onWait: (call: CommandCall | ReadCall, reserved: KeyRef) => void
   /** Writes that have had their turn. They do not queue again. */
   private readonly admitted = new WeakSet<CommandCall>()
+  /** Requests for commit turns that have had to wait. */
+  private readonly waited = new WeakSet<ReadCall | CommandCall>()
   private isDelivering = false
 
   /**
@@ -110,13 +134,14 @@ export class ShardReservations {
     const owner = operationKey(command.id)
     const claims = this.claimsOf(command)
     const age = command.kind === 'prepare' ? command.age : (call.age ?? Infinity)
-    const blocked = claims.filter((claim) => this.isBlocked(owner, age, claim))
+    const blocked = claims.filter(
+      (claim) => this.isBlocked(owner, age, claim) && !this.passes(command, claim),
+    )
     if (blocked.length === 0) return false
     if (!this.table.isHolder(owner) && this.isWorthWaiting(command, blocked)) {
       return this.enqueue(call, owner, claims)
     }
-    // An earlier copy may be in the log, so only the log can reject the command.
-    if (call.mustLog || this.proposals.hasCopyOf(command)) return false
+    if (this.mayBeLogged(call)) return false
     call.onOutcome(DIED)
     return true
   }
@@ -126,7 +151,7 @@ export class ShardReservations {
    * applied. A prepared transaction keeps its reservations until its commit or abort.
    */
   proposed(command: Command): void {
-    if (command.kind === 'prepare' || command.kind === 'keep' || !('id' in command)) return
+    if (takesLocks(command) || command.kind === 'keep' || !('id' in command)) return
     this.release(operationKey(command.id))
     if (command.kind === 'commit' || command.kind === 'abort') this.grants.retry()
   }
@@ -183,7 +208,8 @@ export class ShardReservations {
   private claimsOfRequest(owner: string, { keys }: ReserveRead): Claim[] | undefined {
     const claims = new Map<string, Claim>()
     for (const key of keys) {
-      const name = key.range ? this.ranges.add(owner, key, key.range) : nameOf(key)
+      const mark = key.isCommitTurn ? TURN_MARK : ''
+      const name = key.range ? this.ranges.add(owner, key, key.range) : mark + nameOf(key)
       if (name === undefined) return undefined
       const isMixed = (claims.get(name) ?? key).mode !== key.mode
       claims.set(name, { name, mode: isMixed ? 'update' : key.mode })
@@ -203,13 +229,26 @@ export class ShardReservations {
     return table.hasOlderRunningHolder(owner, claim.name)
   }
 
+  /** Whether a last step ignores the claim's holders. One that aborts writes nothing. */
+  private passes(command: RecordedCommand, { name }: Claim): boolean {
+    if (command.kind !== 'prepare' || command.last === undefined) return false
+    if (command.last.abortRecord !== undefined) return true
+    return !isRangeName(name) && !this.table.hasGrantedHolder(name)
+  }
+
+  /** If an earlier copy may be in the log, only the log can reject the command. */
+  private mayBeLogged({ mustLog, command }: CommandCall): boolean {
+    return mustLog || this.proposals.hasCopyOf(command)
+  }
+
   /**
    * A commit that has read a reserved key or range would probably fail its validation after the
-   * wait. A prepare must not wait, because it holds locks on other shards.
+   * wait. A prepare must not wait, because it holds locks on other shards; see above for a last
+   * step.
    */
   private isWorthWaiting(command: RecordedCommand, blocked: readonly Claim[]): boolean {
-    if (command.kind === 'prepare') return false
-    if (command.kind !== 'transact') return true
+    if (takesLocks(command)) return false
+    if (command.kind !== 'transact' && command.kind !== 'prepare') return true
     const read = new Set([...command.reads.map(nameOf), ...this.ranges.namesIn(command.ranges)])
     return !blocked.some(({ name }) => read.has(name))
   }
@@ -219,14 +258,19 @@ export class ShardReservations {
     const { clock, monotonic } = this.replica.environment
     const leftMs = write.deadlineMs - monotonic.monotonicMs()
     if (leftMs <= WRITE_MARGIN_MS) return false
-    const waitMs = Math.min(leftMs * (1 - WRITE_MARGIN_SHARE), leftMs - WRITE_MARGIN_MS)
+    const { command } = write
+    const waitMs = Math.min(
+      leftMs * (1 - WRITE_MARGIN_SHARE),
+      leftMs - WRITE_MARGIN_MS,
+      isLastStep(command) ? RESERVATION_WAIT_MS : Infinity,
+    )
     return this.submit(write, {
       write,
       owner,
       claims: sorted(claims),
       isOrdered: true,
       isLast: true,
-      age: write.age ?? clock.now(),
+      age: command.kind === 'prepare' ? command.age : (write.age ?? clock.now()),
       bytes: write.bytes.length + bytesOf(claims),
       untilMs: monotonic.monotonicMs() + waitMs,
     })
@@ -238,7 +282,9 @@ export class ShardReservations {
     if (state === 'full') return false
     if (state.waitsFor !== undefined) {
       this.replica.environment.meters.limits.reservations.waits++
-      this.onWait(call, keyOfClaim(state.waitsFor))
+      const isTurn = state.waitsFor.startsWith(TURN_MARK)
+      if (isTurn) this.waited.add(call)
+      this.onWait(call, keyOfClaim(state.waitsFor.slice(isTurn ? TURN_MARK.length : 0)))
     }
     this.deliver()
     return true
@@ -252,7 +298,8 @@ export class ShardReservations {
   }
 
   private *reservedKeys(): Iterable<string> {
-    for (const name of this.table.names()) if (!isRangeName(name)) yield name
+    for (const name of this.table.names())
+      if (!isRangeName(name) && !name.startsWith(TURN_MARK)) yield name
   }
 
   /** A delivery can release keys and so finish more requests. They join the same loop. */
@@ -272,10 +319,15 @@ export class ShardReservations {
   private finish({ request, verdict, wasParked }: ReservationResult<Request>): void {
     const limit = this.replica.environment.meters.limits.reservations
     if ('write' in request) {
-      this.admitted.add(request.write)
-      this.retry(request.write)
+      const { write } = request
+      this.admitted.add(write)
+      const givesUp = verdict === 'timed-out' && isLastStep(write.command)
+      if (givesUp && !this.mayBeLogged(write)) write.onOutcome(DIED)
+      else this.retry(write)
       this.table.release(request.owner)
-    } else if (verdict === 'granted') this.grants.add(wasParked ? this.restarted(request) : request)
+    } else if (verdict === 'granted' && this.waited.has(request.call))
+      request.call.onReadOutcome(TURN_AFTER_WAIT)
+    else if (verdict === 'granted') this.grants.add(wasParked ? this.restarted(request) : request)
     else if (verdict === 'queue-full')
       request.call.onReadOutcome({ ...refusedBy(limit), ...LONG_QUEUE })
     else if (verdict === 'timed-out') request.call.onReadOutcome(reservedReply(false))
