@@ -15,6 +15,7 @@ export const USAGE = `npm run sim -- --seed N: runs seeds of the simulator and r
   --faults a,b      only these kinds; "none": no faults; "all": all in every run, instead of a selection drawn from the seed
   --workloads a,b   only these; "all": all in every run
   --pace P          workers pause P times longer: a lighter load
+  --upgrade         start with the previous release, and upgrade the nodes during the run
   --real-minutes M  start no seed after M real minutes; without --seeds, run until then
   --workers N       run N seeds at a time in separate processes, and show progress
   --skip-drain      do not check at the end that the load has left nothing behind
@@ -42,6 +43,7 @@ const { values } = parseArgs({
     pace: { type: 'string' },
     'real-minutes': { type: 'string' },
     workers: { type: 'string' },
+    upgrade: { type: 'boolean' },
     stop: { type: 'boolean', default: false },
     'skip-drain': { type: 'boolean' },
     shrink: { type: 'boolean', default: false },
@@ -78,6 +80,7 @@ export const common: Omit<SimulationOptions, 'seed'> = {
       ? undefined
       : { shard: Number(values.raft), text: (text: string) => console.log(text) },
   durationMs: durationMs(),
+  upgrades: values.upgrade,
   drains: values['skip-drain'] !== true,
 }
 
@@ -87,6 +90,7 @@ export function replayCommand(seed: number): string {
   const options = names.flatMap((name) =>
     values[name] === undefined ? [] : [`--${name} ${values[name]}`],
   )
+  if (values.upgrade) options.push('--upgrade')
   return ['npm run sim -- --seed', seed, ...options].join(' ')
 }
 

@@ -94,6 +94,8 @@ let wrapped = false
 let watching: Invariants | undefined
 
 export class Invariants {
+  /** The timestamps of the last steps that have decided a transaction. */
+  readonly lastSteps = new Set<number>()
   private readonly options: InvariantOptions
   private readonly cluster: RigCluster
   private readonly trace: Trace
@@ -151,7 +153,12 @@ export class Invariants {
   /** Records the replies of an entry, just before the replica calls `applied`. */
   replied(result: AppliedEntry | ApplyWait): void {
     this.lastReplies = result
-    if (result.kind === 'applied' && result.child !== undefined) this.wasSplit(result.child)
+    if (result.kind !== 'applied') return
+    if (result.child !== undefined) this.wasSplit(result.child)
+    for (const reply of result.replies) {
+      const vote = reply.kind === 'participant' ? reply.response : undefined
+      if (vote?.kind === 'prepared' && vote.isFinished) this.lastSteps.add(vote.prepareTimestamp)
+    }
   }
 
   private wasSplit(child: ShardMachine): void {

@@ -12,6 +12,7 @@ export interface RunSummary {
   readonly tasks: number
   readonly requestsCompleted: number
   readonly entriesApplied: number
+  readonly lastSteps: number
   readonly struck: ReadonlyMap<FaultKind, number>
   readonly remedies: LoadRemedies
 }
@@ -29,6 +30,7 @@ export function summaryOf(result: SimulationResult): RunSummary {
     requestsCompleted,
     entriesApplied,
     struck,
+    lastSteps: result.lastSteps,
     remedies: result.remedies,
   }
 }
@@ -48,6 +50,8 @@ export class Report {
   private entries = 0
   private readonly struck = new Map<FaultKind, number>()
   private readonly remedies: LoadRemedies[] = []
+  /** For each seed that had any. */
+  private readonly lastSteps: number[] = []
   private slowest: readonly RunSummary[] = []
 
   add(run: RunSummary): void {
@@ -61,6 +65,7 @@ export class Report {
       this.struck.set(kind, (this.struck.get(kind) ?? 0) + count)
     }
     this.remedies.push(run.remedies)
+    if (run.lastSteps > 0) this.lastSteps.push(run.lastSteps)
     if (run.failed) this.failed.push(run.seed)
     this.slowest = [...this.slowest, run]
       .sort((a, b) => b.processorMs - a.processorMs)
@@ -94,6 +99,7 @@ export class Report {
       '',
       `faults: ${faults.map(([kind, count]) => `${kind} ${count}`).join(', ') || 'none'}`,
       `shards under CPU load: ${remedies.join(', ')}`,
+      `last steps: ${this.lastSteps.reduce((sum, count) => sum + count, 0)} in ${this.lastSteps.length} seeds`,
       `${this.completed} requests completed, ${this.entries} log entries applied`,
       `simulated ${(this.simulatedMs / 3_600_000).toFixed(2)} hours in ${(passedMs / 1000).toFixed(1)} s:` +
         ` ${(this.simulatedMs / passedMs).toFixed(0)} × real time,` +

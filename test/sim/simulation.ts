@@ -24,7 +24,7 @@ import { decodeWork } from '../../src/placement/scheduler/placement-work.ts'
 import { changeSettings } from '../../src/server/services/admin/settings.ts'
 import { RELEASE } from '../../src/base/release.ts'
 import { ScanCacheCheck } from '../cluster/rig/checked-scan-cache.ts'
-import { withLargeFrom } from '../cluster/rig/releases.ts'
+import { BEFORE, withLargeFrom } from '../cluster/rig/releases.ts'
 import { randomLimits } from '../shard/random-limits.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import { CPU_CAPACITY } from '../cluster/rig/rig-cpu.ts'
@@ -80,6 +80,8 @@ export interface SimulationOptions {
   readonly surgeMs?: number | undefined
   /** See `World`. It selects that workload. Default: for about one seed in twenty-five. */
   readonly slowLogMs?: number | undefined
+  /** Whether the nodes start with the previous release, and are upgraded. Default: no. */
+  readonly upgrades?: boolean | undefined
   /** Fault kinds that may be drawn. Default: a random selection of all. */
   readonly kinds?: readonly FaultKind[] | undefined
   /** A fault plan to use instead of one drawn from the seed. */
@@ -113,6 +115,8 @@ export interface SimulationResult {
   readonly cachedPages: number
   readonly requestsCompleted: number
   readonly entriesApplied: number
+  /** The transactions that a last step has decided. */
+  readonly lastSteps: number
   readonly description: string
   /**
    * Options that reproduce this run even if the seed later draws other values; for `regressions/`.
@@ -213,9 +217,11 @@ class Simulation implements World {
     const { nodes, hosts, settings, cpuCapacity } = this.setup
     const { seed, randomSteps = true } = options
     const usual = randomSteps && seed % 3 === 1 ? MOSTLY_OMITTED : undefined
-    this.thresholds = this.setup.largeValues ? MOSTLY_LARGE[seed % 2] : usual
+    const thresholds = this.setup.largeValues ? MOSTLY_LARGE[seed % 2] : usual
+    this.thresholds = options.upgrades ? undefined : thresholds
+    const first = options.upgrades ? BEFORE : RELEASE
     const [bare, outlined] = this.thresholds ?? []
-    const release = outlined ? withLargeFrom(bare ?? outlined, bare === undefined) : RELEASE
+    const release = outlined ? withLargeFrom(bare ?? outlined, bare === undefined) : first
     const labels = hosts === 0 ? undefined : (node: number) => hostLabels(node, hosts)
     this.cluster = new RigCluster({ nodes, seed, settings, release, labels, cpuCapacity })
     const { time, network } = this.cluster
@@ -325,6 +331,19 @@ class Simulation implements World {
     }
   }
 
+  /** The nodes restart with this release one by one, within the first third of the run. */
+  private beginUpgrade(injector: Injector): void {
+    const { cluster, setup } = this
+    for (const host of cluster.all) {
+      const atMs = (setup.durationMs * host.id) / (3 * cluster.all.length)
+      cluster.time.after(atMs, () => {
+        host.release = RELEASE
+        const victim = { node: host.id }
+        if (this.active) injector.inject({ kind: 'restart', victim, atMs, forMs: 0 })
+      })
+    }
+  }
+
   private async live(): Promise<void> {
     const { cluster, setup } = this
     for (const { id } of cluster.all) await cluster.start(id)
@@ -345,6 +364,7 @@ class Simulation implements World {
       })
     }
     this.beginOutlines()
+    if (this.options.upgrades) this.beginUpgrade(injector)
     let running = this.workloads.length
     for (const workload of this.workloads) {
       workload.run().then(
@@ -657,6 +677,7 @@ class Simulation implements World {
       remedies: this.remedies.counts,
       cachedPages: cluster.all.reduce((sum, node) => sum + (node.scanCacheCheck?.pages ?? 0), 0),
       requestsCompleted: trace.countOf('ok'),
+      lastSteps: this.invariants?.lastSteps.size ?? 0,
       entriesApplied: this.invariants?.appliedCount ?? 0,
       description: [
         `${setup.nodes} nodes${setup.clockEdges ? ' with skewed clocks' : ''}${setup.hosts === 0 ? '' : `, ${setup.hosts} hosts`}, ${setup.shards === 0 ? `default shards, ${cluster.shards.length} at the end` : `${setup.shards} shards`}${setup.spreadLeaders ? ' with spread leaders' : ''}`,
@@ -667,6 +688,7 @@ class Simulation implements World {
         seed: this.options.seed,
         ...setup,
         drains: this.options.drains,
+        ...(this.options.upgrades && { upgrades: true }),
         workloads: this.workloads.map(({ name }) => name as WorkloadName),
       },
       histories: new Map(
@@ -822,6 +844,7 @@ function drawWorkloads(
     'surge',
     'large',
     'pages',
+    'sales',
     'repeats',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
@@ -845,6 +868,7 @@ function drawWorkloads(
   if (seed % 14 === 10 || seed % 14 === 12) workloads.push('pages')
   if (seed % 13 === 5 || seed % 13 === 10) workloads.push('repeats')
   if (seed % 3 === 0) workloads.push('refusals')
+  if (seed % 6 === 5) workloads.push('sales')
   if (checksAvailability) workloads.push('available')
   // `bulk` makes followers need snapshots.
   if (seed % 7 === 1 || workloads.includes('bulk')) workloads.push('constant')

@@ -34,6 +34,7 @@ import { Refusals } from './refusals.ts'
 import { Repeats } from './repeats.ts'
 import { Reserved } from './reserved.ts'
 import { Rooms } from './rooms.ts'
+import { Sales } from './sales.ts'
 import { Stale } from './stale.ts'
 import { Surge } from './surge.ts'
 import { Twice } from './twice.ts'
@@ -81,6 +82,7 @@ export const WORKLOADS = {
   large: (world) => new Large(world),
   pages: (world) => new Pages(world),
   repeats: (world) => new Repeats(world),
+  sales: (world) => new Sales(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS
