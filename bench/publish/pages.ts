@@ -14,6 +14,7 @@ const PAGE_OF_BLOCK = {
   sizes: 'docs/performance.md',
   priority: 'docs/performance.md',
   transfers: 'docs/performance.md',
+  sales: 'docs/performance.md',
   'round-trips': 'docs/performance.md',
   interfaces: 'docs/performance.md',
   ycsb: 'docs/performance.md',

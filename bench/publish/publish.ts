@@ -16,10 +16,10 @@ import { publishCost } from './cost.ts'
 import { Pages } from './pages.ts'
 import { prepare, step } from './prepare.ts'
 import type { Settings } from './settings.ts'
-import { publishRoundTrips, publishTransfers } from './transactions.ts'
+import { publishRoundTrips, publishSales, publishTransfers } from './transactions.ts'
 import { publishYcsb } from './ycsb.ts'
 
-const ETCD_PARTS = ['comparison', 'memory', 'transfers', 'round-trips', 'sizes']
+const ETCD_PARTS = ['comparison', 'memory', 'transfers', 'sales', 'round-trips', 'sizes']
 const PARTS = [...ETCD_PARTS, 'ycsb', 'cost']
 /** The defaults, which are also the least that the repository's pages may be measured with. */
 const LEAST = { keys: 1_000_000, seconds: 10, warmUp: 12, rounds: 5, roundSeconds: 5, samples: 15 }
@@ -82,6 +82,7 @@ if (parts.includes('memory'))
   await step('equal memory', () => publishMemory(settings, pages)).catch(failed)
 if (parts.includes('transfers'))
   await step('transfers', () => publishTransfers(settings, pages)).catch(failed)
+if (parts.includes('sales')) await step('sales', () => publishSales(settings, pages)).catch(failed)
 if (parts.includes('round-trips'))
   await step('round trips', () => publishRoundTrips(flags.samples, settings, pages)).catch(failed)
 if (parts.includes('cost')) await step('cost', () => publishCost(settings, pages)).catch(failed)

@@ -79,6 +79,13 @@ describe('kvbench against a cluster', () => {
     assert.equal(plain.attemptsPerCommit, (commits + plain.retries) / commits)
   })
 
+  it('stores an order and increments the total in each sale', async () => {
+    assert.deepEqual((await kvbench('sale --keys 1 --in-flight 4')).errors, {})
+    const kv = await cluster.connect()
+    assert.ok((await kv.getInt('bench:total'))! >= 4n)
+    assert.equal((await kv.getBytes('bench:order:0'))?.length, 256)
+  })
+
   it('keeps the sum of the accounts in transfers', async () => {
     for (const workload of ['transfer', 'transfer --lock', 'transfer-once']) {
       assert.deepEqual((await kvbench(`${workload} --keys 3`)).errors, {})

@@ -12,7 +12,7 @@ const { root } = protobuf.parse(`
   syntax = "proto3";
   message Compare { int32 target = 2; bytes key = 3; oneof of { int64 modRevision = 6; } }
   message Range { bytes key = 1; }
-  message Put { bytes key = 1; string value = 2; }
+  message Put { bytes key = 1; bytes value = 2; }
   message Request { Range range = 1; Put put = 2; }
   message Txn {
     repeated Compare compare = 1; repeated Request success = 2; repeated Request failure = 3;
@@ -36,11 +36,13 @@ interface TxnResult {
 /**
  * Adds an amount to the integer of each key, atomically. A missing key counts as 0.
  * @param txns the method `KV/Txn`
+ * @param puts further writes of the transaction
  */
 export function addAll(
   txns: GrpcUnary,
   changes: readonly (readonly [key: string, amount: number])[],
   done: Done,
+  puts: readonly { readonly key: string; readonly value: Buffer }[] = [],
 ): void {
   const keys = changes.map(([key]) => Buffer.from(key))
   const reads = keys.map((key) => ({ range: { key } }))
@@ -55,9 +57,10 @@ export function addAll(
     const compare = keys.map((key, i) => {
       return { target: MOD_REVISION, key, modRevision: found[i]?.modRevision ?? 0 }
     })
-    const success = keys.map((key, i) => ({
-      put: { key, value: String(Number(found[i]?.value ?? 0) + changes[i]![1]) },
+    const success: object[] = keys.map((key, i) => ({
+      put: { key, value: Buffer.from(String(Number(found[i]?.value ?? 0) + changes[i]![1])) },
     }))
+    for (const { key, value } of puts) success.push({ put: { key: Buffer.from(key), value } })
     send({ compare, success, failure: reads }, (result) => {
       if (result.succeeded) done(undefined, attempt)
       else commit(result, attempt + 1)

@@ -2,7 +2,7 @@
 import protobuf from 'protobufjs'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { pairPicker } from '../../../src/cli/kvbench/keys.ts'
-import { accountKey } from '../../../src/cli/kvbench/sdk-workloads.ts'
+import { accountKey, orderKey, SALES_TOTAL } from '../../../src/cli/kvbench/sdk-workloads.ts'
 import { EtcdCluster, installedEtcd } from './etcd-cluster.ts'
 import { addAll } from './etcd-stm.ts'
 import { GrpcUnary } from './grpc-unary.ts'
@@ -27,7 +27,7 @@ const { root } = protobuf.parse(`
 export const [Put, Range, Txn] = ['Put', 'Range', 'Txn'].map((name) => root.lookupType(name))
 
 /** The method of `KV` that each workload calls. */
-const METHODS = { put: 'Put', get: 'Range', rmw: 'Txn', transfer: 'Txn' } as const
+const METHODS = { put: 'Put', get: 'Range', rmw: 'Txn', transfer: 'Txn', sale: 'Txn' } as const
 type Supported = keyof typeof METHODS
 type Methods = Readonly<Record<(typeof METHODS)[Supported], GrpcUnary>>
 
@@ -96,7 +96,13 @@ export async function startEtcd(): Promise<
       addAll(method, changes, done)
     }
   }
-  const workloads = { put, get, rmw, transfer }
+  const sale =
+    (method: GrpcUnary, variant: Variant): StartOperation =>
+    (done) => {
+      const key = orderKey(random.integer(0, (variant.keys ?? KEYS) - 1))
+      addAll(method, [[SALES_TOTAL, 1]], done, [{ key, value: anyValue(variant) }])
+    }
+  const workloads = { put, get, rmw, transfer, sale }
   return {
     name: 'etcd',
     version,

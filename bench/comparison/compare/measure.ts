@@ -45,7 +45,7 @@ export function titleOf(measure: Measure): string {
 
 /** Whether the callers of a workload compete for the same keys in transactions. */
 export function isContended({ workload }: Measure): boolean {
-  return workload === 'rmw' || workload === 'transfer' || workload === 'transfer-once'
+  return ['rmw', 'transfer', 'transfer-once', 'sale'].includes(workload)
 }
 
 /**

@@ -24,30 +24,42 @@ export interface Layout {
   readonly etcd: readonly Block[]
 }
 
+export type Rounds = Pick<Settings, 'rounds' | 'roundSeconds' | 'warmUp'>
+type WarmedUp = <Started extends System>(system: Started) => Promise<Started>
+
 /** Needs etcd. Returns the default layout, and many shards with any keys and with one tag. */
-export async function measureTransfers(
-  settings: Pick<Settings, 'rounds' | 'roundSeconds' | 'warmUp'>,
-): Promise<Layout[]> {
-  const started: System[] = []
-  const warmedUp = async <Started extends System>(system: Started): Promise<Started> => {
-    started.push(system)
-    await runBlock(system, TRANSFERS, settings.warmUp * 1000, 0)
-    return system
-  }
-  try {
+export function measureTransfers(settings: Rounds): Promise<Layout[]> {
+  return measureLayouts(TRANSFERS, settings, async (warmedUp) => {
     const sharded = await warmedUp(await startRingKv({ shards: MANY_SHARDS }))
     const standard = await warmedUp(await startRingKv({ shards: 'default' }))
     const { shards } = await standard.admin.call('Status')
     const tagged = { ...sharded, begin: () => withinTags(sharded) }
     await runBlock(tagged, TRANSFERS, settings.warmUp * 500, 0)
-    const layouts: System[] = [
+    return [
       { ...standard, name: `The default, ${shardsText(shards)}` },
       { ...sharded, name: `${MANY_SHARDS} shards, any two keys` },
       { ...tagged, name: `${MANY_SHARDS} shards, two keys with one \`{tag}\`` },
     ]
+  })
+}
+
+/** @param start passes each cluster that it starts through `warmedUp`, which also stops it later */
+export async function measureLayouts(
+  measure: Measure,
+  settings: Rounds,
+  start: (warmedUp: WarmedUp) => Promise<System[]>,
+): Promise<Layout[]> {
+  const started: System[] = []
+  const warmedUp: WarmedUp = async (system) => {
+    started.push(system)
+    await runBlock(system, measure, settings.warmUp * 1000, 0)
+    return system
+  }
+  try {
+    const layouts = await start(warmedUp)
     const etcd = await warmedUp((await startEtcd())!)
     const turns = { rounds: settings.rounds, seconds: settings.roundSeconds }
-    const [found] = await runRounds([...layouts, etcd], [TRANSFERS], turns, uncountedMs(settings))
+    const [found] = await runRounds([...layouts, etcd], [measure], turns, uncountedMs(settings))
     const { blocks } = found!
     return layouts.map(({ name }) => ({
       name,
@@ -81,7 +93,7 @@ export function relative({ own, etcd }: Layout, figure: 'rate' | 'serverMicros')
   return ratios(own, etcd, (block) => block[figure])
 }
 
-export function transfersTable(layouts: readonly Layout[]): string {
+export function transfersTable(layouts: readonly Layout[], title = TRANSFERS_TITLE): string {
   const rows = layouts.map((layout) => [
     layout.name,
     ...[layout.own, layout.etcd].map((blocks) =>
@@ -94,7 +106,7 @@ export function transfersTable(layouts: readonly Layout[]): string {
     shownSpread(relative(layout, 'serverMicros')),
   ])
   return table(
-    [TRANSFERS_TITLE, 'RingKV', 'etcd', 'Ratio', 'p99 ms, RingKV / etcd', "Server CPU / etcd's"],
+    [title, 'RingKV', 'etcd', 'Ratio', 'p99 ms, RingKV / etcd', "Server CPU / etcd's"],
     rows,
   )
 }

@@ -13,6 +13,7 @@ export const SDK_WORKLOADS = [
   'rmw',
   'transfer',
   'transfer-once',
+  'sale',
   'slow-txn',
   'append',
   'queue',
@@ -30,7 +31,7 @@ export function isSdkWorkload(workload: Workload): workload is SdkWorkload {
 
 /** Whether the workload's operations are transactions, which may take several attempts. */
 export function isTransactional(workload: Workload): boolean {
-  return ['txn', 'txn2', 'transfer-once', 'rmw', 'transfer', 'slow-txn'].includes(workload)
+  return ['txn', 'txn2', 'transfer-once', 'rmw', 'transfer', 'sale', 'slow-txn'].includes(workload)
 }
 
 export function hasIntegers(workload: Workload): boolean {

@@ -26,6 +26,7 @@ Workloads for contention, lists and queues:
   rmw            interactive transactions that read and write one key
   transfer       interactive transfers between two of --keys accounts
   transfer-once  the same as one-shot transactions of two increments
+  sale           transactions that put one of --keys orders, and all increment one total
   slow-txn       transactions that read a key, work and write it, beside its increments every 30 ms
   append         appends to one list per client, which is reset when it has grown by a tenth (at
                  least 50 elements)

@@ -23,6 +23,8 @@ const GROWTH_MIN = 50
 const FILL_BATCH_KEYS = 500
 
 const COUNTER = 'bench:counter'
+/** The key that every `sale` increments. */
+export const SALES_TOTAL = 'bench:total'
 
 type Factory = (kv: RingKvClient, plan: BenchPlan, random: Random) => Operation | Promise<Operation>
 
@@ -30,6 +32,7 @@ const FACTORIES: Readonly<Record<SdkWorkload, Factory>> = {
   rmw: readModifyWrite,
   transfer,
   'transfer-once': transferOnce,
+  sale,
   'slow-txn': slowTransaction,
   append,
   queue,
@@ -54,10 +57,10 @@ function transact(
   { lock, timeoutMs }: BenchPlan,
   keys: readonly string[],
   observer: Observer,
-  body: (tx: Transaction) => Promise<void>,
+  body: (tx: Transaction) => Promise<void> | void,
 ): Promise<void> {
   let attempts = 0
-  const counted = (tx: Transaction): Promise<void> => {
+  const counted = (tx: Transaction): Promise<void> | void => {
     if (++attempts > 1) observer.retried()
     return body(tx)
   }
@@ -103,6 +106,22 @@ function transferOnce(kv: RingKvClient, plan: BenchPlan, random: Random): Operat
       return { op: 'increment', key, by: i === 0 ? -1n : 1n } as const
     })
     await transactOnce(countingAttempts(kv.core, observer), { then }, options)
+  }
+}
+
+export function orderKey(index: number): string {
+  return `bench:order:${index}`
+}
+
+function sale(kv: RingKvClient, plan: BenchPlan, random: Random): Operation {
+  const pick = ownKeyPicker(plan, random)
+  const order = Uint8Array.from({ length: plan.valueBytes }, () => random.integer(0, 255))
+  return (observer) => {
+    const key = orderKey(pick())
+    return transact(kv, plan, [], observer, (tx) => {
+      tx.put(key, order)
+      tx.increment(SALES_TOTAL)
+    })
   }
 }
 

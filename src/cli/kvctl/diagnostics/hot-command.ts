@@ -23,6 +23,7 @@ Rates are per second, over the last 10 to 20 seconds, as counted by the shard le
 requests are estimated from a sample. Keys that you may not read are hidden.
 
 --by conflicts counts version conflicts. Contended transactions appear under --by lock-waits.
+So do the keys of transactions that write hot keys on several shards: give those keys one {tag}.
 
 Examples:
   kvctl hot
