@@ -81,7 +81,7 @@ const WAIT_LISTS = [
 ]
 /** The classes of the simulated world, which lead to other nodes and earlier boots. */
 const OUTSIDE = /^(Rig|Sim|NodeTime|Memory)/
-const INDEX_TABLES = { index: 0x30, fieldIndex: 0x31 }
+const INDEX_TABLES = { index: 0x30, fieldIndex: 0x31, expiredIndex: 0x32 }
 /** The second byte in the key of a replica's state, and of a snapshot that is not installed. */
 const META = { replica: 0x01, snapshot: 0x02 }
 
@@ -204,7 +204,8 @@ export async function leftInEngine(
     const { segment, keyspace, token, key } = decodeIndexRow(row)
     if (needed.has(headKey(segment, keyspace, token, key).toString('latin1'))) need(row.key)
   }
-  if (!isSwept) for (const { key } of ofTable(INDEX_TABLES.fieldIndex)) need(key)
+  if (!isSwept)
+    for (const { key } of ofTable(INDEX_TABLES.fieldIndex, INDEX_TABLES.expiredIndex)) need(key)
   // A record of the conflict log needs a live key, from cluster version 15 on.
   const live = new Set(
     ofTable(TABLE.heads)

@@ -47,6 +47,7 @@ import type { ShardState } from '../state/shard-state.ts'
 import { tokenCount } from '../token-ranges.ts'
 import { resolvedOf } from './changes.ts'
 import { CountedMatches } from './counted-matches.ts'
+import { withExpiredRows } from './expired-listing.ts'
 import { FirstMatches } from './first-matches.ts'
 import { raceWithWalk, walkHeads } from './head-walk.ts'
 import { NO_CACHE, type IndexCache, type IsHeadOf, type ListIndex } from './index-listing.ts'
@@ -115,6 +116,8 @@ export class QueryPlan {
   private readonly prefix: Key
   private readonly filter: QueryFilter
   private readonly index: QueriedIndex | undefined
+  /** Whether documents that were live at T may have their rows in the table of expired rows. */
+  private readonly needsMovedRows: boolean
   private readonly shards: FrozenShard[] = []
   private readonly changes: Changes[] = []
   private readonly dirty = new Map<Key, ScanHead>()
@@ -146,6 +149,7 @@ export class QueryPlan {
     this.prefix = query.prefix
     this.filter = new QueryFilter(query, read.reverse)
     this.index = index
+    this.needsMovedRows = index !== undefined && read.at < index.table.movedUpTo
     this.placed = new FirstMatches(read)
   }
 
@@ -201,7 +205,7 @@ export class QueryPlan {
 
   /**
    * For a complete index, or a query of one partition.
-   * @param hasRowsAtT the index still has the rows of all documents that had not expired at T
+   * @param hasRowsAtT the index or its expired rows have all documents that had not expired at T
    */
   *page(
     rowsPerCandidate: number,
@@ -247,7 +251,16 @@ export class QueryPlan {
     )
   }
 
-  private *pageByIndex(
+  private pageByIndex(
+    rowsPerCandidate: number | 'unknown',
+    cache: IndexCache,
+  ): EngineReads<OrderedPage> {
+    return this.needsMovedRows
+      ? withExpiredRows(this.pageByRows(rowsPerCandidate, NO_CACHE))
+      : this.pageByRows(rowsPerCandidate, cache)
+  }
+
+  private *pageByRows(
     rowsPerCandidate: number | 'unknown',
     cache: IndexCache,
   ): EngineReads<OrderedPage> {
@@ -315,9 +328,10 @@ export class QueryPlan {
     return { candidates: owned(rows.filter((row) => !isTruncated(row))).concat(found.all()), last }
   }
 
-  /** Adds any other row to `expired`. */
+  /** Adds any other row to `expired`, unless it may have been moved already. */
   private isLive(row: IndexRow): boolean {
     if (!hasExpired(row, this.read.at)) return true
+    if (this.needsMovedRows) return false
     this.expiredBytes += row.fields.length + row.key.length
     if (this.expiredBytes <= EXPIRED_BYTES_MAX) this.expired.push(row)
     return false

@@ -5,6 +5,9 @@
  * fields (indexes/field-values.ts). If a document expires, that time precedes the segment. In the
  * row's value, a build that has read an earlier head could overwrite it.
  *
+ * The row of an expired document may move to a table of expired rows, under the same key but for
+ * the first byte. Only queries at earlier timestamps read it there.
+ *
  * Indexes are local and derived: they are not logged, sent in snapshots, backed up or digested.
  * They only name candidates, and the heads decide what a read returns. An extra row is therefore
  * harmless, whereas a missing row is a wrong result.
@@ -37,6 +40,7 @@ import { escapeBytes, escapeKey } from '../../base/escape-key.ts'
 const KEY_TABLE = 0x30
 /** The index's number follows this byte. */
 const FIELD_TABLE = 0x31
+const EXPIRED_TABLE = 0x32
 const EXPIRY_BYTES = 8
 export const NO_EXPIRY = timestamp(0)
 
@@ -69,6 +73,8 @@ export class IndexTable {
   /** Rows deleted since the table was last probed for a run of them, and the key of the last. */
   deletedSinceProbe = 0
   lastDeleted: Buffer | undefined
+  /** Rows that expire up to this timestamp may be in the table of expired rows; 0 = none is. */
+  movedUpTo = NO_EXPIRY
   /** The index was dropped. Its rows are deleted as one range, which no write may follow. */
   isClosed = false
   private readonly prefix: string
@@ -82,6 +88,16 @@ export class IndexTable {
     this.bounds = { gte, lt: successorOfPrefix(gte) }
   }
 
+  /** For a field index: its part of the table of expired rows. */
+  get expiredBounds(): KeyBounds {
+    return { gte: inExpiredTable(this.bounds.gte), lt: inExpiredTable(this.bounds.lt) }
+  }
+
+  /** The ranges that may have rows of this index. */
+  get allBounds(): KeyBounds[] {
+    return this.movedUpTo === NO_EXPIRY ? [this.bounds] : [this.bounds, this.expiredBounds]
+  }
+
   keyOf(
     segment: Segment,
     { keyspace, key, fields = '', expiry }: Omit<IndexEntry, 'token'>,
@@ -92,17 +108,28 @@ export class IndexTable {
   }
 
   put(batch: WriteBatch, segment: Segment, entry: IndexEntry): void {
-    const key = this.keyOf(segment, entry)
-    writer.reset().u32be(entry.token)
-    if (entry.fields) writer.varint(entry.fields.length)
-    if (entry.expiry) writer.bool(true)
-    batch.put(key, writer.finish())
+    batch.put(this.keyOf(segment, entry), valueOf(entry))
     this.writtenRows += 1
   }
 
   delete(batch: WriteBatch, segment: Segment, entry: Omit<IndexEntry, 'token'>): void {
     if (this.isClosed) return
-    batch.delete((this.lastDeleted = this.keyOf(segment, entry)))
+    const key = this.keyOf(segment, entry)
+    this.deleteKey(batch, key)
+    if (entry.expiry && entry.expiry <= this.movedUpTo) batch.delete(inExpiredTable(key))
+  }
+
+  moveExpired(batch: WriteBatch, row: IndexRow): void {
+    if (this.isClosed) return
+    if (row.expiry > this.movedUpTo) this.movedUpTo = row.expiry
+    const key = this.keyOf(row.segment, row)
+    this.deleteKey(batch, key)
+    batch.put(inExpiredTable(key), valueOf(row))
+    this.writtenRows += 1
+  }
+
+  private deleteKey(batch: WriteBatch, key: Buffer): void {
+    batch.delete((this.lastDeleted = key))
     this.writtenRows += 1
     this.deletedRows += 1
     this.deletedSinceProbe += 1
@@ -120,6 +147,28 @@ export class IndexTable {
   }
 }
 
+function valueOf(entry: IndexEntry): Buffer {
+  writer.reset().u32be(entry.token)
+  if (entry.fields) writer.varint(entry.fields.length)
+  if (entry.expiry) writer.bool(true)
+  return writer.finish()
+}
+
+/** The same range in the table that has this key. */
+export function inTableOf(key: Buffer, { gte, lt }: KeyBounds): KeyBounds {
+  return key[0] === EXPIRED_TABLE
+    ? { gte: inExpiredTable(gte), lt: inExpiredTable(lt) }
+    : { gte, lt }
+}
+
+export function inExpiredTable(key: Buffer): Buffer {
+  return Buffer.from(key).fill(EXPIRED_TABLE, 0, 1)
+}
+
+export function inFieldTable(key: Buffer): Buffer {
+  return Buffer.from(key).fill(FIELD_TABLE, 0, 1)
+}
+
 const KEYS = new IndexTable()
 
 /** The key index's rows of the keys in [start, end), in all segments. Empty `end` = no bound. */
@@ -134,6 +183,11 @@ export function indexRowOfHead(headKey: Buffer): IndexRow {
   return { segment, keyspace, token: keyToken, key, fields: '', expiry: NO_EXPIRY }
 }
 
+export function isFieldKey(bytes: Buffer): boolean {
+  return bytes[0] === FIELD_TABLE
+}
+
+/** False for an expired row, which the scan cache does not hold. */
 export function isIndexKey(bytes: Buffer): boolean {
   return bytes[0] === KEY_TABLE || bytes[0] === FIELD_TABLE
 }
@@ -148,10 +202,11 @@ export function decodeIndexRow({ key: bytes, value }: Row): IndexRow {
   const valueReader = new ByteReader(value)
   const keyToken = token(valueReader.u32be())
   const table = reader.u8()
-  if (table === FIELD_TABLE) reader.u32be()
+  const hasFields = table === FIELD_TABLE || table === EXPIRED_TABLE
+  if (hasFields) reader.u32be()
   else if (table !== KEY_TABLE) throw new MalformedBytes('not a key of an index')
   const keyspace = keyspaceId(reader.u32be())
-  const fields = table === FIELD_TABLE ? reader.rawLatin1(valueReader.varint()) : ''
+  const fields = hasFields ? reader.rawLatin1(valueReader.varint()) : ''
   const expires = valueReader.remaining > 0 && valueReader.bool()
   const endBytes = SEGMENT_BYTES + (expires ? EXPIRY_BYTES : 0)
   const key = unescapeKey(reader.rawLatin1(Math.max(reader.remaining - endBytes, 0)))

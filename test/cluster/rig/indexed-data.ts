@@ -33,6 +33,8 @@ interface FindOptions {
   readonly at?: Timestamp
   readonly limit?: number
   readonly reverse?: boolean
+  /** As for a client that has named the timestamp. */
+  readonly mayWalk?: boolean
 }
 
 export class IndexedData {
@@ -123,7 +125,7 @@ export class IndexedData {
     host: RigNode,
     name: IndexName,
     query: Omit<IndexQuery, 'prefix' | 'fields'>,
-    { at = this.now(), limit = 100, reverse = false }: FindOptions = {},
+    { at = this.now(), limit = 100, reverse = false, mayWalk }: FindOptions = {},
   ): Promise<ReadOutcome> {
     const { store } = host.node
     const led = [...store.replicas()].filter(({ raft }) => raft.isLeader)
@@ -140,6 +142,7 @@ export class IndexedData {
       keysOnly: true,
       reverse,
       anyReplica: false,
+      mayWalk,
       query: { prefix: PREFIX, fields: FIELDS[name], ...query },
     }
     const rangeEpoch = led[0]!.descriptor.epoch.range

@@ -7,6 +7,7 @@ const BUILD = { tests: ['test/server/store/indexes/field-build.test.ts'] }
 const UPKEEP = { tests: ['test/server/store/indexes/field-upkeep.test.ts'] }
 const QUERIES = { tests: ['test/server/store/replica/read/queries.test.ts'] }
 const TYPED = { tests: ['test/server/gateway/read/typed-queries.test.ts'] }
+const EXPIRED = { tests: ['test/server/store/indexes/expired-rows.test.ts'] }
 const COST = { tests: ['test/server/store/replica/read/query-cost.test.ts'] }
 const RUNS = { tests: ['test/storage/deleted-runs.test.ts'] }
 
@@ -57,9 +58,25 @@ export const FIELD_INDEXES: MutantGroup = {
       name: 'deleted-expired-rows-forgotten',
       rule: 'a restarted node refuses a query that needs deleted rows',
       where: 'src/server/store/indexes/field-indexes.ts',
-      find: 'await this.expired.load()',
+      find: 'await this.expired.load(kept.map(({ table }) => table))',
       put: '',
       caughtBy: COST,
+    },
+    {
+      name: 'moved-rows-unread',
+      rule: 'a query at an earlier timestamp reads the rows that have expired since',
+      where: 'src/shard/reads/query-page.ts',
+      find: 'read.at < index.table.movedUpTo',
+      put: 'false',
+      caughtBy: EXPIRED,
+    },
+    {
+      name: 'lost-rows-trusted',
+      rule: 'an index whose expired rows an older release has deleted serves no query that needs them',
+      where: 'src/server/store/indexes/expired-rows.ts',
+      find: 'reader.remaining === 0 ? this.removedUpTo',
+      put: 'reader.remaining === 0 ? timestamp(0)',
+      caughtBy: EXPIRED,
     },
     {
       name: 'heads-precede-deferred-rows',

@@ -9,18 +9,18 @@ const ROWS_PER_READ = 1000
 
 /**
  * Whether the snapshot that the heads were read from has all their rows.
- * @param deletedUpTo rows that expire by then are not needed
+ * @param removedUpTo rows that expire by then are not needed
  */
 export async function hasRowsOf(
   index: LocalIndex,
   snapshot: EngineReader,
   heads: readonly Row[],
-  deletedUpTo: Timestamp,
+  removedUpTo: Timestamp,
 ): Promise<boolean> {
   for (let next = 0; next < heads.length;) {
     const rows: IndexRow[] = []
     while (next < heads.length && rows.length < ROWS_PER_READ)
-      rows.push(...index.rowsOf(heads[next++]!).filter((row) => !hasExpired(row, deletedUpTo)))
+      rows.push(...index.rowsOf(heads[next++]!).filter((row) => !hasExpired(row, removedUpTo)))
     const values = await snapshot.multiGet(rows.map((row) => index.table.keyOf(row.segment, row)))
     if (rows.some(({ token }, at) => values[at]?.readUInt32BE() !== token)) return false
   }

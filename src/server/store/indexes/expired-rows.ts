@@ -1,10 +1,11 @@
 /**
- * Deletes the index rows of expired documents that a query has passed, so that later queries need
- * not. Otherwise they would stay until their heads are collected.
+ * Moves the index rows of expired documents that a query has passed to a table of their own, so
+ * that later queries need not pass them. They stay there until their heads are collected.
  *
  * The expiry is part of a row's key, so no write can make such a row live again. Only a query at an
- * earlier timestamp needs it. Rows are kept for the queries that are running, and one that arrives
- * too late is refused, which makes its gateway take a new timestamp.
+ * earlier timestamp needs it. One that must keep its timestamp reads both tables
+ * (shard/reads/expired-listing.ts). Any other is refused, which makes its gateway take a new
+ * timestamp, so rows are not moved while a running query needs them.
  */
 import { ByteReader, ByteWriter } from '../../../base/bytes.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
@@ -23,20 +24,29 @@ const ROWS_MIN = 64
 const BATCH_ROWS = 2000
 
 export class ExpiredRows {
-  /** Rows that expire up to this timestamp may be gone, in any index. */
-  deletedUpTo = timestamp(0)
+  /** Rows that expire up to this timestamp may have left their table, in any index. */
+  removedUpTo = timestamp(0)
+  /** Those up to this one may be in neither table, because a release before 0.18 deleted them. */
+  lostUpTo = timestamp(0)
   private readonly engine: Engine
   /** The oldest timestamp of a query, for the current period and the one before it. */
   private readonly oldest = new Map<number, number>()
-  private isDeleting = false
+  private isMoving = false
 
   constructor(engine: Engine) {
     this.engine = engine
   }
 
-  async load(): Promise<void> {
+  async load(tables: readonly IndexTable[]): Promise<void> {
     const stored = await this.engine.get(INDEX_EXPIRED_KEY)
-    if (stored !== undefined) this.deletedUpTo = timestamp(new ByteReader(stored).varint())
+    if (stored === undefined) return
+    const reader = new ByteReader(stored)
+    this.removedUpTo = timestamp(reader.varint())
+    this.lostUpTo = reader.remaining === 0 ? this.removedUpTo : timestamp(reader.varint())
+    for (const table of tables) {
+      const moved = await this.engine.iterate({ ...table.expiredBounds, limit: 1 })
+      if (moved.length > 0) table.movedUpTo = this.removedUpTo
+    }
   }
 
   /** Call when a query arrives. */
@@ -48,18 +58,18 @@ export class ExpiredRows {
   }
 
   /** @param at the timestamp of the query that has passed these rows */
-  async delete(table: IndexTable, passed: readonly IndexRow[], at: Timestamp): Promise<void> {
+  async move(table: IndexTable, passed: readonly IndexRow[], at: Timestamp): Promise<void> {
     const upTo = Math.min(at - GRACE_MICROS, ...this.oldest.values())
     const rows = passed.filter(({ expiry }) => expiry <= upTo)
-    if (this.isDeleting || rows.length < ROWS_MIN) return
-    this.isDeleting = true
-    for (const { expiry } of rows) if (expiry > this.deletedUpTo) this.deletedUpTo = expiry
-    const mark = new ByteWriter().varint(this.deletedUpTo).finish()
+    if (this.isMoving || rows.length < ROWS_MIN) return
+    this.isMoving = true
+    for (const { expiry } of rows) if (expiry > this.removedUpTo) this.removedUpTo = expiry
+    const mark = new ByteWriter().varint(this.removedUpTo).varint(this.lostUpTo).finish()
     for (const slice of slicesOf(rows, BATCH_ROWS)) {
       const batch = new WriteBatch().put(INDEX_EXPIRED_KEY, mark)
-      for (const row of slice) table.delete(batch, row.segment, row)
+      for (const row of slice) table.moveExpired(batch, row)
       await this.engine.write(batch)
     }
-    this.isDeleting = false
+    this.isMoving = false
   }
 }

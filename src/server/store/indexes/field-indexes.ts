@@ -62,7 +62,7 @@ export class FieldIndexes {
       const bounds = overflowBounds(index.table, index.keyspace)
       index.mayOverflow = (await this.engine.iterate({ ...bounds, limit: 1 })).length > 0
     }
-    await this.expired.load()
+    await this.expired.load(kept.map(({ table }) => table))
     this.lastNumber = loaded.at(-1)?.number ?? 0
     this.maintain(kept)
     this.isLoaded = true
@@ -150,9 +150,11 @@ export class FieldIndexes {
 
   private async deleteRows(dropped: readonly FieldIndex[]): Promise<void> {
     for (const { table, number } of dropped) {
-      const batch = new WriteBatch().deleteRange(table.bounds.gte, table.bounds.lt)
+      const batch = new WriteBatch()
+      const ranges = [table.bounds, table.expiredBounds]
+      for (const { gte, lt } of ranges) batch.deleteRange(gte, lt)
       await this.engine.write(batch.delete(fieldIndexStateKey(number)))
-      this.uncompacted.push(table.bounds)
+      this.uncompacted.push(...ranges)
     }
   }
 

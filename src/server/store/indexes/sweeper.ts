@@ -15,9 +15,10 @@ import type { ShardMachine } from '../../../shard/machine.ts'
 import {
   decodeIndexRow,
   INDEX_ROWS_PER_TRIP,
+  inTableOf,
   type IndexRow,
 } from '../../../shard/rows/index-rows.ts'
-import { headKey } from '../../../shard/rows/keys.ts'
+import { headKey, type KeyBounds } from '../../../shard/rows/keys.ts'
 import { rangeAfter, reachedEnd, type Engine } from '../../../storage/engine.ts'
 import { WriteBatch } from '../../../storage/write-batch.ts'
 import type { LocalIndex } from './local-index.ts'
@@ -53,9 +54,18 @@ export interface SweeperOptions {
 
 /** @param isThorough also look for extra rows of open replicas, which costs a get per row */
 export async function sweepIndex(options: SweeperOptions, isThorough: boolean): Promise<void> {
-  const { index, engine, isPurged, pace } = options
+  const { index } = options
   const needed = isThorough ? new NeededRows(index) : undefined
-  let range = { ...index.table.bounds, ...PAGE }
+  for (const bounds of index.table.allBounds) await sweepRange(options, bounds, needed)
+}
+
+async function sweepRange(
+  options: SweeperOptions,
+  bounds: KeyBounds,
+  needed: NeededRows | undefined,
+): Promise<void> {
+  const { index, engine, isPurged, pace } = options
+  let range = { ...bounds, ...PAGE }
   for (let isFirst = true; ; isFirst = false) {
     if (!isFirst) await pace(PAGE.limit)
     const stored = await engine.iterate(range)
@@ -63,7 +73,7 @@ export async function sweepIndex(options: SweeperOptions, isThorough: boolean): 
     const all = stored.map(decodeIndexRow)
     const { keyspace } = all[0]!
     if (isPurged(keyspace) || !index.covers(keyspace)) {
-      const { gte, lt } = index.table.between(keyspace, '', undefined)
+      const { gte, lt } = inTableOf(bounds.gte, index.table.between(keyspace, '', undefined))
       await engine.write(new WriteBatch().deleteRange(gte, lt))
       index.table.deletedRows = Infinity
       range = { ...range, gte: lt }

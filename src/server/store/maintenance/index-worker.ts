@@ -130,10 +130,10 @@ export class IndexWorker {
     const unrefuted = new Set(this.context.keyIndex.all().filter((each) => each.serves(keyspace)))
     if (unrefuted.size === 0) return undefined
     this.isThoroughWanted = true
-    const { deletedUpTo } = this.context.keyIndex.fields.expired
+    const { removedUpTo } = this.context.keyIndex.fields.expired
     return async (snapshot, heads) => {
       for (const index of unrefuted) {
-        if (await hasRowsOf(index, snapshot, heads, deletedUpTo)) continue
+        if (await hasRowsOf(index, snapshot, heads, removedUpTo)) continue
         unrefuted.delete(index)
         if (!index.serves(keyspace)) continue
         this.context.log('error', `the ${index.name} lacks a key, and is rebuilt`, { keyspace })
@@ -247,7 +247,7 @@ export class IndexWorker {
 
   private async compact({ table }: LocalIndex): Promise<void> {
     table.deletedRows = 0
-    await this.context.rawEngine.compact(table.bounds.gte, table.bounds.lt)
+    for (const { gte, lt } of table.allBounds) await this.context.rawEngine.compact(gte, lt)
   }
 
   private async compactDropped({ gte, lt }: KeyBounds): Promise<void> {

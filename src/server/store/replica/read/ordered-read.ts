@@ -10,7 +10,7 @@
  * The shard to which the read was routed must take part, so its rejection is the response. Any
  * other is left out, and the gateway asks for its tokens again.
  */
-import type { ShardId } from '../../../../base/ids.ts'
+import { timestamp, type ShardId } from '../../../../base/ids.ts'
 import { currentScope, runInScope } from '../../../../flow/request-scope.ts'
 import type { OrderedRead } from '../../../../shard/messages/request.ts'
 import { NO_CACHE } from '../../../../shard/reads/index-listing.ts'
@@ -52,7 +52,7 @@ export function serveOrdered(
   const scope = currentScope()
   const { environment } = routed
   const { expired } = environment.keyIndex.fields
-  // An earlier timestamp can be reused for minutes, and must not hold back deletions.
+  // An earlier timestamp can be reused for minutes, and must not keep expired rows in the index.
   if (read.query !== undefined && read.at !== 0)
     expired.keepFor(read.currentAt ?? read.at, environment.monotonic.monotonicMs())
   // Only one replica can choose the timestamp.
@@ -82,9 +82,10 @@ export function serveOrdered(
     if (readsRows && !admitRead(call, environment, isolated, readPage)) return
     const index = query && keyIndex.fields.find({ keyspace, ...query })
     const complete = index?.serves(keyspace) === true ? index : undefined
-    const hasRowsAtT = read.at >= expired.deletedUpTo
-    if (complete !== undefined && !hasRowsAtT && read.mayWalk !== true) {
-      call.onReadOutcome(snapshotTooOld(read.at, expired.deletedUpTo))
+    const hasRowsAtT = read.at >= expired.lostUpTo
+    const wholeFrom = timestamp(Math.max(expired.lostUpTo, complete?.table.movedUpTo ?? 0))
+    if (complete !== undefined && read.at < wholeFrom && read.mayWalk !== true) {
+      call.onReadOutcome(snapshotTooOld(read.at, wholeFrom))
       return
     }
     const known = complete && environment.openCounts.take(read)
@@ -138,7 +139,7 @@ export function serveOrdered(
           else respond(page)
           if (complete === undefined || plan!.expired.length === 0) return
           expired
-            .delete(complete.table, plan!.expired, read.currentAt ?? read.at)
+            .move(complete.table, plan!.expired, read.currentAt ?? read.at)
             .catch((error: unknown) => readFailed(environment, error))
         }),
       (error: unknown) => readFailed(environment, error),
