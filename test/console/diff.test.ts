@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
+import { hash } from 'node:crypto'
 import * as fc from 'fast-check'
-import { diffSides } from '../../src/console/server/keys/diff.ts'
+import { changedFields } from '../../src/console/server/keys/changed-fields.ts'
+import { diffSides, unmarkedSides } from '../../src/console/server/keys/diff.ts'
 import { shownValue } from '../../src/console/server/keys/values.ts'
 import { runs } from '../properties.ts'
 
@@ -48,6 +50,50 @@ describe('console diff', () => {
     const half = `${'x'.repeat(999)} `.repeat(500)
     const [, , theirs] = rendered(`${half}old ${half}`, `${half}new ${half}`, '')[0]!
     assert.match(theirs!, /\[499,400 more characters\]x+ \[new\] x+\[499,402 more characters\]/)
+  })
+
+  it('shows each difference inside a long word, wherever it is', async () => {
+    const filler = fc
+      .tuple(fc.constantFrom('x', 'ab', '0123456789abcdef', 'é𝒳'), fc.nat(3000))
+      .map(([unit, count]) => unit.repeat(count))
+    const law = fc.property(fc.array(filler, { minLength: 2, maxLength: 5 }), (parts) => {
+      const [base, theirs, mine] = ['Q', 'RS', ''].map((it) => parts.join(it))
+      const [, ...shown] = rendered(base!, theirs!, mine!)[0]!
+      const marks = (text: string, letter: string) =>
+        (text.match(/\[[^\]]*\]/g) ?? []).join('').split(letter).length - 1
+      assert.deepEqual(
+        [marks(shown[0]!, 'Q'), marks(shown[1]!, 'R')],
+        [parts.length - 1, parts.length - 1],
+      )
+      const [field] = changedFields({ a: base! }, { a: theirs! })!.fields
+      assert.deepEqual([field!.before!.includes('Q'), field!.after!.includes('R')], [true, true])
+      assert(field!.before!.isWellFormed() && field!.before!.length <= 82)
+    })
+    await fc.assert(law, runs(40))
+  })
+
+  it('marks a replaced part of a long word as one change, even if it is too long to compare', () => {
+    const hex = (seed: string, bytes: number) =>
+      hash('shake128', seed, { outputEncoding: 'hex', outputLength: bytes })
+    for (const bytes of [200, 20_000]) {
+      const [base, theirs] = ['Q', 'R'].map(
+        (it) => `${hex('a', 999)}${it}${hex(it, bytes)}${it}${hex('b', 999)}`,
+      )
+      const spans = diffSides(base!, theirs!, base!)[0]!.theirs.filter(
+        ({ kind }) => kind === 'changed',
+      )
+      assert.match(spans.map(({ text }) => text).join(''), /^R[\da-f]{400,}R$/)
+    }
+  })
+
+  it('leaves nothing out of a preview, since it cannot tell where that differs', () => {
+    const preview = `${'x'.repeat(2000)}Q${'x'.repeat(2000)}`
+    const [block] = unmarkedSides('', preview, preview.repeat(9))
+    assert.deepEqual(block!.theirs, [{ kind: 'same', text: preview }])
+    assert.deepEqual(
+      block!.mine.map(({ kind }) => kind),
+      ['same', 'omitted'],
+    )
   })
 
   it('bounds its output if every other line differs', () => {

@@ -251,6 +251,27 @@ describe('web console', () => {
     await see(/"coupon": "SPRING",[^]*"qty": 2/, '.value')
   })
 
+  it('shows a difference in the middle of a long value without spaces', async () => {
+    const tokenOf = (middle: string) => ({
+      token: `${'ab'.repeat(900)}${middle}${'cd'.repeat(900)}`,
+    })
+    await kv.put('session', tokenOf('OLD'))
+    const { context } = (await kv.get('session'))!
+    await kv.put('session', tokenOf('NEW'))
+    await assert.rejects(kv.put('session', tokenOf('MY'), { context }), isConflict)
+    await open('data?prefix=session&key=session')
+    await see(/…[ab]+OLD[cd]+… → …[ab]+NEW[cd]+…/, '.changes')
+    await assertClean()
+    await page.getByRole('link', { name: 'Conflicts of this key' }).click()
+    await see('MY', '.diff td.mine ins')
+    assert.deepEqual(await page.locator('.diff :is(del, ins)').allInnerTexts(), [
+      'OLD',
+      'NEW',
+      'MY',
+    ])
+    await assertClean()
+  })
+
   it('explains a conflict under lww with its base, the clock of the result and the winner', async () => {
     await kv.put('day', 'Monday')
     const phone = kv.offlineSession()
@@ -429,6 +450,25 @@ describe('web console', () => {
     await kv.deletePrefix('issue:')
   })
 
+  it('names the fields of the form in the errors of a query', async () => {
+    const fields = [
+      { path: '/size', type: 'number' },
+      { path: '/name', type: 'string' },
+      { path: '/at', type: 'time' },
+    ] as const
+    await kv.defineCollection('files', { prefix: 'file:', indexes: { bySize: fields }, wait: true })
+    for (const [filter, message] of [
+      ['gte=big', 'The value in "from" must be a number'],
+      ['lte=big', 'The value in "to" must be a number'],
+      ['equals0=big', 'The value of "/size" must be a number'],
+      ['equals0=1&gte=-1h', 'give that a value, or put'],
+    ] as const) {
+      await open(`collections?keyspace=default&collection=files&index=bySize&${filter}`)
+      await see(message)
+    }
+    await assertClean()
+  })
+
   it('shows health, traffic and hot keys', async () => {
     await underLoad(async () => {
       await open('data')
@@ -538,6 +578,24 @@ describe('web console', () => {
     assert.notEqual(await pixels(), byLeader)
   })
 
+  it('has each color of the ring in its legend', async () => {
+    const states = ['moving', 'under-replicated', 'unknown', 'leaderless', 'unavailable']
+    await page.route('**/api/ring?*', async (route) => {
+      const json = await (await route.fetch()).json()
+      for (const [at, state] of states.entries())
+        Object.assign(json.data.arcs[at], { state }, at >= 2 && { leader: 0 })
+      await route.fulfill({ json })
+    })
+    await open('ring')
+    await see('no known leader', '.ring-legend')
+    for (const name of [...states, 'no-leader']) {
+      const style = `getComputedStyle(document.querySelector('.ring-legend .${name}'))`
+      assert.match(await page.evaluate<string>(`${style}.backgroundColor`), /^rgb\(/, name)
+    }
+    await assertClean()
+    await page.unrouteAll({ behavior: 'wait' })
+  })
+
   it('shows a user with limited permissions only what they may read', async () => {
     await Promise.all([kv.put('public:a', 'visible'), kv.put('private:a', 'secret')])
     const rights = [{ name: 'read', keyspace: 'default', prefix: Buffer.from('public:') }]
@@ -641,11 +699,30 @@ describe('web console', () => {
     await assertClean(['light'])
   })
 
-  it('says what is unavailable with two of five nodes killed, and recovers by itself', async () => {
+  it('clears the preview of a rebalance when a node joins', async () => {
     await admin.call('ChangeSettings', { settings: [{ name: 'rebalancePaused', value: 1 }] })
-    for (let count = (await admin.list('nodes')).length; count < 5; count++) {
-      await kvctl(['dev', 'join']).waitForOutput('ctrl-C')
-    }
+    await eventually('no replica moves', async () => (await admin.list('operators')).length === 0)
+    await open('nodes')
+    await see('4 of 4 nodes up')
+    const plan = page.getByText(/already balanced|To apply the plan/)
+    const preview = () =>
+      eventually('a preview stays', async () => {
+        if ((await plan.count()) > 0) return true
+        await page.getByRole('button', { name: 'Preview the plan' }).click()
+        await page.waitForResponse('**/api/nodes?*')
+        return false
+      })
+    await preview()
+    await kvctl(['dev', 'join']).waitForOutput('ctrl-C')
+    await see('5 of 5 nodes up')
+    await see('The nodes have changed since the last preview')
+    assert.equal(await plan.count(), 0)
+    await assertClean()
+    await preview()
+    await assertClean()
+  })
+
+  it('says what is unavailable with two of five nodes killed, and recovers by itself', async () => {
     await eventually('no replica moves', async () => (await admin.list('operators')).length === 0)
     await kv.put('outage', 'back again')
     await assert.rejects(kv.put('outage', 'other', { ifAbsent: true }), isConflict)
@@ -666,7 +743,9 @@ describe('web console', () => {
     assert.match(status.stdout, /^cluster .* unavailable$/m)
     await open(`ring?shard=${shard}`)
     await see('This shard has no quorum', '.shard')
-    await see('unavailable', '.ring-legend')
+    for (const entry of ['unavailable', 'no known leader', 'node not up'])
+      await see(entry, '.ring-legend')
+    await assertClean()
     await open('conflicts')
     await see(/Keys may be missing: no leader responded for \d+ shard/)
     await open('data?prefix=outage')

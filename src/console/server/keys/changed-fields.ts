@@ -1,6 +1,7 @@
 /** Compares two versions of a document, whose beginnings often look the same. */
 import { isDeepStrictEqual } from 'node:util'
 import { printableJson } from '../../../base/printable.ts'
+import { textPrefix } from '../../../base/text.ts'
 import {
   isDocument,
   rootOf,
@@ -15,6 +16,8 @@ import { shortened } from '../replies.ts'
 const FIELDS_SHOWN = 5
 /** Characters shown of a field's value. */
 const VALUE_LENGTH = 80
+/** Characters shown before the first difference in a longer value. */
+const CONTEXT_LENGTH = 20
 
 /** Undefined = absent. */
 type Field = JsonData | undefined
@@ -29,7 +32,7 @@ export function changedFields(
   const fields: FieldChanges['fields'][number][] = []
   for (const [path, from, to] of differences([], rootOf(before), rootOf(after))) {
     if (fields.length === FIELDS_SHOWN) return { fields, hasMore: true }
-    fields.push({ path: shortened(pointerOf(path)), before: textOf(from), after: textOf(to) })
+    fields.push({ path: shortened(pointerOf(path)), ...excerptsOf(textOf(from), textOf(to)) })
   }
   return { fields, hasMore: false }
 }
@@ -75,6 +78,17 @@ function elementsOf(before: readonly JsonData[], after: readonly JsonData[]): Pa
 }
 
 function textOf(field: Field): string | null {
-  if (field === undefined) return null
-  return shortened(printableJson(stringifyExactly(field)), VALUE_LENGTH)
+  return field === undefined ? null : printableJson(stringifyExactly(field))
+}
+
+/** Long texts begin shortly before their first difference. */
+function excerptsOf(before: string | null, after: string | null) {
+  let common = 0
+  while (before?.[common] !== undefined && before[common] === after?.[common]) common++
+  const isVisible = common < VALUE_LENGTH - CONTEXT_LENGTH
+  const isShort = Math.max(before?.length ?? 0, after?.length ?? 0) <= VALUE_LENGTH
+  const start = isVisible || isShort ? 0 : textPrefix(before!, common - CONTEXT_LENGTH).length
+  const excerpt = (text: string | null): string | null =>
+    text && `${start > 0 ? '…' : ''}${shortened(text.slice(start), VALUE_LENGTH)}`
+  return { before: excerpt(before), after: excerpt(after) }
 }

@@ -1,9 +1,10 @@
 /** The Collections page: the definitions that the user may see, and a page of a query. */
 import { systemClock } from '../../../base/clock.ts'
+import { hasCode, invalid } from '../../../base/errors.ts'
 import { fieldLabels } from '../../../model/collections.ts'
 import { FilterReader } from '../../../model/filter-reader.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
-import { printable } from '../../../base/printable.ts'
+import { printable, quoted } from '../../../base/printable.ts'
 import { decodeIndexInfo } from '../../../net/wire/index-definitions.ts'
 import { fieldCell, filterOf } from '../../../syntax/field-values.ts'
 import type { CollectionRow, QueryResult } from '../../api/data.ts'
@@ -12,6 +13,8 @@ import type { AdminReader, KeyReader } from '../source.ts'
 import { rowOf } from './listing.ts'
 
 const PAGE_ROWS = 100
+/** The labels that the form has for the bounds. */
+const BOUND_LABELS = { gte: 'from', lte: 'to' }
 
 export async function readCollections(admin: AdminReader): Promise<CollectionRow[]> {
   const { collections } = await admin.call('ListCollections', { allKeyspaces: true })
@@ -44,13 +47,18 @@ export async function runQuery(
   for (let at = 0; query.has(`equals${at}`); at++) equals.push(query.get(`equals${at}`)!)
   const texts = { equals, gte: query.get('gte') ?? undefined, lte: query.get('lte') ?? undefined }
   const filter = filterOf(texts, reader)
-  reader.check()
-  const { rows, cursor } = await kv.query(collection, index, {
-    keyspace,
-    ...filter,
-    reverse: query.has('reverse'),
-    cursor: reader.cursor,
-    limit: PAGE_ROWS,
+  const { rows, cursor } = await Promise.try(() => {
+    reader.check()
+    return kv.query(collection, index, {
+      keyspace,
+      ...filter,
+      reverse: query.has('reverse'),
+      cursor: reader.cursor,
+      limit: PAGE_ROWS,
+    })
+  }).catch((error: unknown) => {
+    if (!hasCode(error, 'INVALID_ARGUMENT')) throw error
+    throw invalid(inWordsOfForm(error.message, spec?.fields ?? []))
   })
   const cellsOf = (value: unknown): string[] =>
     spec?.fields.map((field) => printable(fieldCell(value, field))) ?? []
@@ -58,4 +66,12 @@ export async function runQuery(
     rows: rows.map((row) => ({ ...rowOf(row), cells: cellsOf(row.value) })),
     cursor: reader.nextCursor(cursor),
   }
+}
+
+/** A query's errors name the options of the SDK, which the form does not show. */
+function inWordsOfForm(message: string, fields: readonly string[]): string {
+  return message
+    .replace(/^[gl]te\b/, (name) => `the value in "${BOUND_LABELS[name as 'gte' | 'lte']}"`)
+    .replace(/^equals\[(\d+)\]/, (_, at: string) => `the value of ${quoted(fields[+at] ?? '')}`)
+    .replace(/ with equals(?=, or put the bound in double quotes$)/, '')
 }

@@ -1,5 +1,6 @@
 /** Aligns base, theirs and mine by lines, and marks the words that each side changed. */
 import { printableLines } from '../../../base/printable.ts'
+import { textPrefix } from '../../../base/text.ts'
 import {
   diffSequences,
   Interner,
@@ -13,9 +14,14 @@ import type { DiffBlock, Span } from '../../api/data.ts'
 const BLOCKS_MAX = 60
 const SPANS_MAX = 40
 const SPAN_END_LENGTH = 300
+/** Characters shown of a side that is not compared. A conflict's preview has no more. */
+const UNMARKED_LENGTH = 4096
+/** Fewer equal characters between two changes in a word are equal by chance. */
+const COMMON_LENGTH_MIN = 8
 
 const LINES = /[^\n]*\n|[^\n]+/g
 const WORDS = /[\p{L}\p{N}]+|[^]/gu
+const LETTER = /^[\p{L}\p{N}]$/u
 
 /** One side's lines, and its hunks that have not been aligned yet. */
 class Side {
@@ -69,7 +75,11 @@ export function diffSides(baseText: string, theirsText: string, mineText: string
 
 /** The three sides as they are, if they cannot be compared. */
 export function unmarkedSides(base: string, theirs: string, mine: string): DiffBlock[] {
-  const same = (text: string): Span[] => spansOf('same', text)
+  const same = (text: string): Span[] => {
+    const head = textPrefix(text, UNMARKED_LENGTH)
+    const span: Span = { kind: 'same', text: printableLines(head) }
+    return head === text ? [span] : [span, omitted(text.length - head.length)]
+  }
   return [{ changedBy: 'none', base: same(base), theirs: same(theirs), mine: same(mine) }]
 }
 
@@ -88,7 +98,7 @@ function linesOf(text: string): string[] {
   return text === '' ? [] : (`${text}\n`.match(LINES) ?? [])
 }
 
-/** Without enough budget, everything counts as changed. */
+/** Without enough budget, everything from the first difference to the last counts as changed. */
 function hunksOf(
   base: readonly string[],
   side: readonly string[],
@@ -97,7 +107,31 @@ function hunksOf(
   const interner = new Interner()
   const numbers = (parts: readonly string[]): number[] => parts.map((part) => interner.text(part))
   const hunks = diffSequences(numbers(base), numbers(side), budget)
-  return hunks ?? [{ start: 0, end: base.length, from: 0, to: side.length }]
+  if (hunks !== undefined) return hunks
+  let [start, end, to] = [0, base.length, side.length]
+  while (start < Math.min(end, to) && base[start] === side[start]) start++
+  for (; start < Math.min(end, to) && base[end - 1] === side[to - 1]; to--) end--
+  return [{ start, end, from: start, to }]
+}
+
+/** A word so long that its middle could be left out is compared character by character. */
+function wordsOf(text: string): string[] {
+  const words = text.match(WORDS) ?? []
+  return words.flatMap((word) => (word.length > SPAN_END_LENGTH ? Array.from(word) : word))
+}
+
+/** Joins the hunks that only a few characters of a word separate. */
+function joined(hunks: readonly Hunk[], baseWords: readonly string[]): Hunk[] {
+  const all: Hunk[] = []
+  for (const hunk of hunks) {
+    const last = all.at(-1)
+    const isNear =
+      last !== undefined &&
+      hunk.start - last.end < COMMON_LENGTH_MIN &&
+      baseWords.slice(last.end, hunk.start).every((word) => LETTER.test(word))
+    all.push(isNear ? { ...all.pop()!, end: hunk.end, to: hunk.to } : hunk)
+  }
+  return all
 }
 
 function commonBlock(spans: readonly Span[]): DiffBlock {
@@ -105,12 +139,12 @@ function commonBlock(spans: readonly Span[]): DiffBlock {
 }
 
 function changedBlock(base: string, theirs: string, mine: string, budget: WorkBudget): DiffBlock {
-  const baseWords = base.match(WORDS) ?? []
+  const baseWords = wordsOf(base)
   const replaced = baseWords.map(() => false)
   const [theirsSpans, mineSpans] = [theirs, mine].map((text) => {
-    const words = text.match(WORDS) ?? []
+    const words = wordsOf(text)
     const added = words.map(() => false)
-    for (const { start, end, from, to } of hunksOf(baseWords, words, budget)) {
+    for (const { start, end, from, to } of joined(hunksOf(baseWords, words, budget), baseWords)) {
       replaced.fill(true, start, end)
       added.fill(true, from, to)
     }

@@ -84,7 +84,7 @@ function Fields({ fields, moreFields }: ConflictDetail): VNode {
           <tr class="both">
             <td>
               {field.path === '' ? 'the whole document' : field.path}
-              {field.isPreview && <span class="muted"> (preview)</span>}
+              {field.isPreview && <span class="muted"> (preview; compared below)</span>}
             </td>
             {SIDES.map(([name]) => (
               <td class={name === 'base' ? name : `${name} changed`}>

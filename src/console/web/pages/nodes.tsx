@@ -37,7 +37,7 @@ function AllNodes({ identity }: PageProps): VNode {
   return (
     <>
       <Loaded reply={reply}>{(nodes) => <Zones nodes={nodes} />}</Loaded>
-      <Rebalance mayOperate={identity.mayOperate} />
+      <Rebalance mayOperate={identity.mayOperate} nodes={reply.data ?? []} />
     </>
   )
 }

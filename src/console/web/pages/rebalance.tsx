@@ -1,15 +1,23 @@
 /** A preview of the rebalance plan. Planning is expensive and audited, so it runs on request. */
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
-import type { RebalancePlan } from '../../api/cluster.ts'
+import { useLayoutEffect, useState } from 'preact/hooks'
+import type { NodeRow, RebalancePlan } from '../../api/cluster.ts'
 import { useApi } from '../lib/api.ts'
 import { bytes, capitalized, count, duration, heldData } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { Card, Command, Empty, Facts, Loaded, NodeName, Table } from '../parts/basics.tsx'
 
-export function Rebalance({ mayOperate }: { readonly mayOperate: boolean }): VNode {
+export function Rebalance(props: {
+  readonly mayOperate: boolean
+  readonly nodes: readonly NodeRow[]
+}): VNode {
+  const { mayOperate, nodes } = props
   const [request, setRequest] = useState(0)
-  const reply = useApi('rebalance', { request }, { isPaused: request === 0, isOnce: true })
+  /** The last request that a change of the nodes has outdated. */
+  const [outdated, setOutdated] = useState(0)
+  useLayoutEffect(() => setOutdated(request), [JSON.stringify(nodes.map(placementOf))])
+  const isCurrent = request > outdated
+  const reply = useApi('rebalance', { request }, { isPaused: !isCurrent, isOnce: true })
   const button = (
     <button
       type="button"
@@ -22,10 +30,11 @@ export function Rebalance({ mayOperate }: { readonly mayOperate: boolean }): VNo
   )
   return (
     <Card title="Rebalance" aside={button}>
-      {request > 0 ? (
+      {isCurrent ? (
         <Loaded reply={reply}>{(plan) => <Plan {...plan} />}</Loaded>
       ) : (
         <p class="note">
+          {outdated > 0 && 'The nodes have changed since the last preview. '}
           {mayOperate
             ? 'The preview lists the moves that would spread the replicas evenly. It changes nothing.'
             : 'A preview needs the permission operate.'}
@@ -33,6 +42,11 @@ export function Rebalance({ mayOperate }: { readonly mayOperate: boolean }): VNo
       )}
     </Card>
   )
+}
+
+/** What a plan depends on. Figures such as the load change all the time, and are left out. */
+function placementOf({ id, state, isUp, zone, host, labels, replicas }: NodeRow): unknown[] {
+  return [id, state, isUp, zone, host, labels, replicas]
 }
 
 function Plan({ nothing, moves, moveCount, warnings, command, ...plan }: RebalancePlan): VNode {
@@ -76,8 +90,14 @@ function Plan({ nothing, moves, moveCount, warnings, command, ...plan }: Rebalan
         {moves.map(({ shard, part, from, to, bytes: size }) => (
           <tr>
             <td>
-              {shard === 0 ? 'Placement' : <a href={linkTo('ring', { shard })}>Shard {shard}</a>}
-              {part && `, part ${part.number} of ${part.of}`}
+              {shard === 0 ? (
+                'Placement'
+              ) : (
+                <a href={linkTo('ring', { shard })}>
+                  Shard {shard}
+                  {part && `, part ${part.number} of ${part.of}`}
+                </a>
+              )}
             </td>
             <td>{from === 0 ? 'new replica' : <NodeName id={from} />}</td>
             <td>{to === 0 ? 'chosen later' : <NodeName id={to} />}</td>

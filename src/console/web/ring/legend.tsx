@@ -1,11 +1,20 @@
 /** Explains the ring's colors, and lists its nodes. */
 import type { VNode } from 'preact'
-import type { Ring } from '../../api/cluster.ts'
+import type { Ring, ShardState } from '../../api/cluster.ts'
 import { bytes, count, rate } from '../lib/format.ts'
 import { nodeColor } from '../lib/theme.ts'
 import { Badge, Card, Meter, NodeName, Table } from '../parts/basics.tsx'
 import { HEAT, peakOf, UNKNOWN_COLOR, type Coloring } from './colors.ts'
 import { NODE_TRACKS_MAX } from './draw.ts'
+
+/** The line outside of the shards that need attention. */
+const STATE_LABELS: Readonly<Record<Exclude<ShardState, 'healthy'>, string>> = {
+  moving: 'moving',
+  'under-replicated': 'under-replicated',
+  unknown: 'state unknown',
+  leaderless: 'leaderless',
+  unavailable: 'unavailable',
+}
 
 export function Legend({
   ring,
@@ -18,8 +27,14 @@ export function Legend({
   const unknown = coloring === 'size' ? ring.arcs.filter((arc) => arc.bytes === null).length : 0
   const tracks =
     ring.nodes.length <= NODE_TRACKS_MAX ? 'One inner track per node:' : 'Inner tracks:'
+  const up = new Set(ring.nodes.filter(({ isUp }) => isUp).map(({ id }) => id))
   return (
     <ul class="legend ring-legend">
+      {coloring === 'leader' && ring.arcs.some(({ leader }) => !up.has(leader)) && (
+        <li>
+          <i class="no-leader" /> no known leader
+        </li>
+      )}
       {unknown > 0 && (
         <li>
           <i style={{ background: UNKNOWN_COLOR }} /> unknown size
@@ -40,11 +55,16 @@ export function Legend({
           <i class={role} /> {role}
         </li>
       ))}
-      {(['moving', 'under-replicated', 'leaderless', 'unavailable'] as const).map(
-        (state) =>
+      {ring.arcs.some(({ replicas }) => replicas.some(({ node }) => !up.has(node))) && (
+        <li>
+          <i class="not-up" /> node not up
+        </li>
+      )}
+      {Object.entries(STATE_LABELS).map(
+        ([state, label]) =>
           ring.arcs.some((arc) => arc.state === state) && (
             <li>
-              <i class={state} /> {state}
+              <i class={state} /> {label}
             </li>
           ),
       )}
