@@ -173,12 +173,12 @@ describe('an answer', () => {
   it('never wins by the policy or the rule lww', async () => {
     for (const options of [{ onConflict: 'lww' }, { merge: { '/a': 'lww' } }] as const) {
       const session = await fetched({ a: 'base', b: 'base' })
-      session.patch(key, [{ op: 'test', path: '/b', value: 'base' }], options)
       await run(office.mergePatch(key, { b: 'theirs' }))
       const late = office.offlineSession()
       await run(late.fetch(office, [key]))
       late.mergePatch(key, { a: 'late' }, options)
       await cluster.time.pass(100)
+      session.patch(key, [{ op: 'test', path: '/b', value: 'base' }], options)
       session.mergePatch(key, { a: 'mine' })
       const seen = []
       const resolve = async ({ theirs }) => {
@@ -199,7 +199,7 @@ describe('an answer', () => {
       { action: 'redo' },
     ]) {
       const other = isCopy ? 'a copy' : 'another call'
-      it(`${answer.action} fails if ${other} has stored another result first`, async () => {
+      it(`fails if another result is stored first: ${answer.action}, after ${other}`, async () => {
         const session = await fetched('base')
         session.put(key, 'mine')
         await run(office.put(key, 'theirs'))

@@ -194,6 +194,25 @@ describe('offline edits after the changes of another writer', () => {
     }
   })
 
+  it('removes from a list that does not merge, but no element that they have added', async () => {
+    for (const [theirs, result] of [
+      [
+        ['t', 'c'],
+        ['m', 't', 'c', 'n'],
+      ],
+      [['t', 'b', 'b', 'c'], undefined],
+    ]) {
+      const session = await fetched(['a', 'b', 'c'])
+      session.listRemove(key, ['a', 'b'])
+      session.listPrepend(key, ['m'])
+      session.listAppend(key, ['n'])
+      await run(office.put(key, theirs))
+      const redoing = redoAfterConflict(session)
+      await (result ? redoing : assert.rejects(redoing, /cannot be redone/))
+      assert.deepEqual(await stored(), result ?? theirs)
+    }
+  })
+
   it('appends to a queue after a crash in a commit', async () => {
     const session = await fetched([])
     session.listAppend(key, ['ok'])

@@ -206,6 +206,14 @@ export const OFFLINE: MutantGroup = {
       caughtBy: ACTUAL,
     },
     {
+      name: 'redo-removes-added-element',
+      rule: 'a removal that is redone takes no element that the other side has added',
+      where: 'src/client/api/offline/offline-redo.ts',
+      find: 'count(head, each) <= count(base, each)',
+      put: 'true',
+      caughtBy: REDO,
+    },
+    {
       name: 'redo-keeps-indexes',
       rule: 'the increments and tests of a redo follow their array elements',
       where: 'src/client/api/offline/offline-patches.ts',

@@ -9,14 +9,14 @@
  * | --- | --- |
  * | have changed nothing | the stored value |
  * | were made on the stored value | their own |
- * | only add amounts or elements | the stored value with those, or only those if it is gone |
+ * | only add amounts, or add and remove elements | the same on the stored value, or on nothing |
  * | were made on a record that is gone, or have started a new one | refused |
  * | anything else | the node's merge, in which they win a string or number that both changed |
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { keyText } from '../../../base/ids.ts'
 import { hasPassed } from '../../../versions/expiry.ts'
-import type { Value } from '../../../versions/value.ts'
+import type { Scalar, Value } from '../../../versions/value.ts'
 import { greatestCounter } from '../../../versions/vector-clock.ts'
 import { edited } from '../transactions/overlay.ts'
 import { answered, type Seen } from './offline-answers.ts'
@@ -25,6 +25,8 @@ import {
   following,
   hasValue,
   hasValueOf,
+  isOverwrite,
+  isSameValue,
   startOf,
   unedited,
   type Base,
@@ -136,14 +138,15 @@ function additionsOf(
   head: Base,
   isContinued: boolean,
 ): readonly Operation[] | undefined {
-  // A removal cannot then take an element that the other side has added. The base of an older
-  // export may lack the element.
-  const mayRemove = head.value === undefined || base.digest !== undefined
-  const adds = (edit: LoggedEdit): boolean =>
-    ['keep', 'increment', 'append', 'prepend'].includes(edit.op) ||
-    (edit.op === 'remove'
-      ? mayRemove || edit.older !== undefined
-      : !isContinued && onlyCounts(edit, base.value))
+  const count = ({ value }: Base, element: Scalar): number =>
+    value?.type === 'list' ? value.value.filter((each) => isSameValue(each, element)).length : 0
+  const adds = (edit: LoggedEdit): boolean => {
+    if (edit.op === 'patch') return !isContinued && onlyCounts(edit, base.value)
+    if (edit.op !== 'remove') return edit.op !== 'mergePatch' && !isOverwrite(edit)
+    // The base of an older export may lack the element. Otherwise the other side has added it.
+    const isSeen = (each: Scalar) => count(head, each) <= count(base, each)
+    return !head.value || (isContinued && (edit.older !== undefined || edit.elements.every(isSeen)))
+  }
   if (!edits.every(adds)) return undefined
   // Removals alone would bring a deleted list back, empty.
   const isVoid =
