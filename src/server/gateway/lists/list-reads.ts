@@ -8,7 +8,7 @@ import { decodeGet } from '../codec/read-codec.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { notAList, type ListBounds } from '../../../versions/list-access.ts'
 import { asNewest } from '../shared/row-contexts.ts'
-import { chooseReadTimestamp, isStrict } from '../read/read-timestamp.ts'
+import { withConsistency } from '../read/read-timestamp.ts'
 import type { Call, Response } from '../shared/call.ts'
 
 export async function readListRange(
@@ -18,12 +18,8 @@ export async function readListRange(
 ): Promise<Response> {
   const { context } = call
   const get = decodeGet(context.cluster, body)
-  context.checkReadTime(get.at)
-  const token = context.tokenOf(get.keyspace, get.keys[0]!)
-  const read = isStrict(body)
-    ? get
-    : { ...get, at: chooseReadTimestamp(context, body, [token]), anyReplica: true }
-  const { rows, readAt } = await call.read(token, read)
+  const read = withConsistency(context, get, body)
+  const { rows, readAt } = await call.read(context.tokenOf(get.keyspace, get.keys[0]!), read)
   const row = get.at === 0 ? asNewest(get.keyspace, rows[0]!, false) : rows[0]!
   const range = encodeListRange(row, bounds)
   if (range === undefined) throw typeMismatch('the read', row)

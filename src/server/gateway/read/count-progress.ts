@@ -1,5 +1,5 @@
 /**
- * How far a count has come, and what it does about its deadline between two rounds. A count may
+ * Adds up the rounds of a count, and decides about its deadline between two of them. A count may
  * take any time, so a timeout that the caller has not chosen must not end it:
  *
  * | request           | when time runs short                                   |
@@ -15,56 +15,40 @@ import { encodeCountCursor, type Count } from '../codec/query-codec.ts'
 import type { Response } from '../shared/call.ts'
 import { Restart, type PageReads } from './page-reads.ts'
 
-export class CountProgress {
-  /** Including earlier requests. */
-  private counted: number
-  private readonly reads: PageReads
-  private readonly count: Count
-  private roundStartMs: number
+interface Round {
+  readonly rows: number
+  /** Undefined = there are no more rows. */
+  readonly completeTo: Key | undefined
+}
 
-  constructor(reads: PageReads, count: Count) {
-    this.reads = reads
-    this.count = count
-    this.counted = count.counted
-    this.roundStartMs = reads.context.nowMs
-  }
-
-  /** The number of rows that are left to the limit. */
-  get left(): number {
-    return this.count.limit - this.counted
-  }
-
-  /**
-   * Ends a round. Returns the response, or undefined to read another round.
-   * @param completeTo undefined = there are no more rows
-   */
-  add(rows: number, completeTo: Key | undefined): Response | undefined {
-    const { reads } = this
-    this.counted += Math.min(rows, this.left)
-    if (this.left === 0 || completeTo === undefined) return this.response(null)
+/** @param readRound counts up to `limit` further rows */
+export async function countRounds(
+  reads: PageReads,
+  count: Count,
+  readRound: (limit: number) => Promise<Round>,
+): Promise<Response> {
+  const { context, timestamp } = reads
+  // It includes the rows of earlier requests.
+  let { counted } = count
+  const response = (cursor: Uint8Array | null): Response => ({
+    count: { count: counted, readAt: reads.page.at, keyspaceId: reads.page.keyspace, cursor },
+  })
+  for (;;) {
+    const startMs = context.nowMs
+    const left = count.limit - counted
+    const { rows, completeTo } = await readRound(Math.min(reads.page.limit, left))
+    counted += Math.min(rows, left)
+    if (rows >= left || completeTo === undefined) return response(null)
     // A write could otherwise make a long count start again when it is nearly done.
-    if (reads.timestamp.currentAt) {
-      reads.timestamp.abandon(reads.isLate)
+    if (timestamp.currentAt) {
+      timestamp.abandon(reads.isLate)
       throw new Restart()
     }
-    if (this.count.isPartial && reads.isLate)
-      return this.response(encodeCountCursor(reads.page, completeTo, this.counted))
-    this.startRound()
-    return undefined
-  }
-
-  private startRound(): void {
-    const { reads } = this
-    const { nowMs } = reads.context
-    const roundMs = nowMs - this.roundStartMs
-    this.roundStartMs = nowMs
-    reads.timeoutAdvice = countAdvice(this.counted)
-    if (this.count.isPartial || reads.renewDeadline()) return
-    if (nowMs + 2 * roundMs > reads.deadlineMs) throw new RingKvError('DEADLINE', 'timed out')
-  }
-
-  private response(cursor: Uint8Array | null): Response {
-    const { at: readAt, keyspace: keyspaceId } = this.reads.page
-    return { count: { count: this.counted, readAt, keyspaceId, cursor } }
+    if (count.isPartial && reads.isLate)
+      return response(encodeCountCursor(reads.page, completeTo, counted))
+    reads.timeoutAdvice = countAdvice(counted)
+    if (count.isPartial || reads.renewDeadline()) continue
+    const roundMs = context.nowMs - startMs
+    if (2 * roundMs > reads.call.remainingMs) throw new RingKvError('DEADLINE', 'timed out')
   }
 }

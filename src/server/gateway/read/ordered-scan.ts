@@ -13,7 +13,7 @@ import { encodeRow, type ScanPage } from '../codec/read-codec.ts'
 import { rangeAfterKey } from '../access/scan-bounds.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { Count } from '../codec/query-codec.ts'
-import { CountProgress } from './count-progress.ts'
+import { countRounds } from './count-progress.ts'
 import { OrderedMerge } from './ordered-merge.ts'
 import { OrderedRound, type Remainder, type RoundPlan } from './ordered-round.ts'
 import type { PageReads } from './page-reads.ts'
@@ -65,35 +65,30 @@ function queriedIndex({ query, token, at }: ScanPage): wire.CollectionIndex.$Pro
 /** Counts the rows of the page and of all that follow it, up to the limit. */
 export function countOrdered(reads: PageReads, count: Count): Promise<Response> {
   const { query, mayWalk, token, limit } = reads.page
-  const progress = new CountProgress(reads, count)
   // A count up to one page gains nothing from a complete walk.
   const isCount =
     query === undefined || (mayWalk === true && token !== undefined && count.limit > limit)
-  return reads.withRoomFor(REPLIES, async () => {
-    for (const rounds = new Rounds(reads, [], isCount); ;) {
-      const merge = await rounds.next(Math.min(limit, progress.left), PAGE_BYTES)
-      const response = progress.add(merge.rows.length + merge.omitted, merge.completeTo)
-      if (response !== undefined) return response
-    }
-  })
+  const rounds = new Rounds(reads, [], isCount)
+  const readRound = async (rowsMax: number) => {
+    const { rows, omitted, completeTo } = await rounds.next(rowsMax, PAGE_BYTES)
+    return { rows: rows.length + omitted, completeTo }
+  }
+  return reads.withRoomFor(REPLIES, () => countRounds(reads, count, readRound))
 }
 
 /** Counts keys by scanning their partition, since the key index mixes it with all others. */
 export function countPartition(reads: PageReads, count: Count): Promise<Response> {
-  const { keyspace, token, start, end, limit, isOfPartition } = reads.page
+  const { keyspace, token, start, end, isOfPartition } = reads.page
   const scan = { kind: 'scan', keyspace, token, start, end, keysOnly: true } as const
-  const progress = new CountProgress(reads, count)
-  return reads.withRoomFor(1, async () => {
-    for (let after: Position | undefined; ;) {
-      const size = { limit: Math.min(limit, progress.left), maxBytes: PAGE_BYTES }
-      const reply = await reads.read(token!, { ...scan, ...size, after, at: reads.page.at })
-      reads.adoptTimestamp(reply.readAt)
-      after = reply.next
-      const found = reply.rows.filter(({ key }) => isOfPartition(key))
-      const response = progress.add(found.length, after?.key)
-      if (response !== undefined) return response
-    }
-  })
+  let after: Position | undefined
+  const readRound = async (limit: number) => {
+    const page = { limit, maxBytes: PAGE_BYTES, after, at: reads.page.at }
+    const { rows, next, readAt } = await reads.read(token!, { ...scan, ...page })
+    reads.adoptTimestamp(readAt)
+    after = next
+    return { rows: rows.filter(({ key }) => isOfPartition(key)).length, completeTo: next?.key }
+  }
+  return reads.withRoomFor(1, () => countRounds(reads, count, readRound))
 }
 
 /** The rounds of one page or count. Each continues where the previous one was complete. */

@@ -12,6 +12,7 @@ import { invalid, RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import type { GatewayContext } from '../shared/context.ts'
+import type { PointRead } from '../codec/read-codec.ts'
 
 /** Default staleness bound of a stale read, in milliseconds. */
 const STALENESS_DEFAULT_MS = 10_000
@@ -31,6 +32,21 @@ export interface ConsistencyOptions {
 
 export function isStrict({ consistency }: ConsistencyOptions): boolean {
   return (consistency ?? CONSISTENCY_STRICT) === CONSISTENCY_STRICT
+}
+
+/**
+ * The read of keys at the consistency that the request asks for.
+ * @throws RingKvError INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM
+ */
+export function withConsistency(
+  context: GatewayContext,
+  read: PointRead,
+  requested: ConsistencyOptions,
+): PointRead {
+  context.checkReadTime(read.at)
+  if (isStrict(requested)) return read
+  const tokens = read.keys.map((key) => context.tokenOf(read.keyspace, key))
+  return { ...read, at: chooseReadTimestamp(context, requested, tokens), anyReplica: true }
 }
 
 /**

@@ -3,7 +3,7 @@
  * request and choose its read timestamp.
  */
 import { invalid } from '../../../base/errors.ts'
-import { timestamp, type Timestamp } from '../../../base/ids.ts'
+import { timestamp } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
   decodeBatchGet,
@@ -11,13 +11,17 @@ import {
   decodeScan,
   withDefaultOrder,
   encodeRow,
-  type PointRead,
   type ScanPage,
 } from '../codec/read-codec.ts'
 import { decodeCount, decodeQuery, type QueryPage } from '../codec/query-codec.ts'
 import type { Authorizer } from '../access/authorizer.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import { chooseReadTimestamp, currentTimestamp, isStrict } from './read-timestamp.ts'
+import {
+  chooseReadTimestamp,
+  currentTimestamp,
+  isStrict,
+  withConsistency,
+} from './read-timestamp.ts'
 import { countOrdered, countPartition, readOrderedPage } from './ordered-scan.ts'
 import { readSnapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
@@ -31,11 +35,8 @@ import type { Call, Response } from '../shared/call.ts'
 export function get(call: Call, body: wire.GetRequest.$Properties): Response | Promise<Response> {
   const { context } = call
   const read = decodeGet(context.cluster, body)
-  context.checkReadTime(read.at)
   const token = context.tokenOf(read.keyspace, read.keys[0]!)
-  const routed = isStrict(body)
-    ? read
-    : anyReplicaAt(read, chooseReadTimestamp(context, body, [token]))
+  const routed = withConsistency(context, read, body)
   return call.readAndThen(token, routed, ({ rows, readAt }) => {
     const present = read.at === 0 ? asNewest : withContext
     const row = encodeRow(present(read.keyspace, rows[0]!, body.contextIfMissing === true))
@@ -49,12 +50,7 @@ export async function batchGet(
 ): Promise<Response> {
   const { context } = call
   const requested = decodeBatchGet(context.cluster, body)
-  context.checkReadTime(requested.at)
-  let read = requested
-  if (!isStrict(body)) {
-    const tokens = requested.keys.map((key) => context.tokenOf(requested.keyspace, key))
-    read = anyReplicaAt(requested, chooseReadTimestamp(context, body, tokens))
-  }
+  const read = withConsistency(context, requested, body)
   const inTransaction = body.inTransaction === true
   const found = await (inTransaction
     ? readForTransaction(call, read, body)
@@ -165,8 +161,4 @@ function checkPartition(
 
 function isOfPartition({ body }: wire.Request): boolean {
   return body === 'queryPartition' || body === 'countPartition'
-}
-
-function anyReplicaAt(read: PointRead, at: Timestamp): PointRead {
-  return { ...read, at, anyReplica: true }
 }
