@@ -60,7 +60,14 @@ describe('offline edits on three real nodes', () => {
       session.rebind(kv)
       const error = await session.commit(kv).catch((failure: unknown) => failure)
       assert.ok(isConflict(error))
-      await session.redo(kv, error.details.conflicts)
+      // The backup does not tell whether the visit that has changed is still the same record.
+      const refusal = await session.redo(kv, error.details.conflicts).catch((it: unknown) => it)
+      assert.ok(isConflict(refusal))
+      assert.deepEqual(
+        refusal.details.conflicts.map(({ key }) => key),
+        ['visit'],
+      )
+      await session.redo(kv, refusal.details.conflicts, { force: true })
       await session.commit(kv)
       assert.deepEqual(await kv.getJson('visit'), { state: 'confirmed', parts: 11 })
       assert.equal(await kv.getString('note'), 'new')

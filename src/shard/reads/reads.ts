@@ -76,10 +76,9 @@ export function newestPoints(
 ): PointsResult {
   const entries = locateAll(state, read, rules, Infinity, fetched)
   if (!Array.isArray(entries)) return entries
-  const { incarnation } = state
   const gcPoint = state.gcPoint(read.keyspace)
   const rows = entries.map(({ key, version }) =>
-    rowOf(read, key, version && whole(versionAt(version, now, gcPoint)), incarnation),
+    rowOf(read, key, version && whole(versionAt(version, now, gcPoint)), state),
   )
   return { kind: 'rows', rows }
 }
@@ -113,7 +112,7 @@ export function pointsAt(
         version = fetched?.foundValue(entry, cached) ?? 'missing'
       } else version = cached
       if (version === 'missing') isMissing = true
-      else rows.push(rowOf(read, entry.key, version, state.incarnation))
+      else rows.push(rowOf(read, entry.key, version, state))
       continue
     }
     // Request all rows in one fetch. Fetching them one by one could livelock, because one row can
@@ -122,20 +121,17 @@ export function pointsAt(
     fetch.wantVersion(keyspace, entry.key, entry.token, at)
     const found = fetched === undefined ? 'missing' : fetched.found(keyspace, entry.key, at)
     if (found === 'missing') isMissing = true
-    else rows.push(rowOf(read, entry.key, whole(pastVersionAt(found, at)), state.incarnation))
+    else rows.push(rowOf(read, entry.key, whole(pastVersionAt(found, at)), state))
   }
   return isMissing ? { kind: 'needs', fetch: fetch! } : { kind: 'rows', rows }
 }
 
-function rowOf(
-  read: GetRead,
-  key: Key,
-  version: Version | undefined,
-  incarnation: string,
-): ReadRow {
-  const row = readRowOf(read.keyspace, key, version, incarnation)
-  const createdAt = read.withCreation && version?.value && version.recreatedAt
-  return createdAt === undefined ? row : { ...row, createdAt }
+function rowOf(read: GetRead, key: Key, version: Version | undefined, state: ShardState): ReadRow {
+  const row = readRowOf(read.keyspace, key, version, state.incarnation)
+  if (read.withCreation !== true || version?.value === undefined) return row
+  // A version from an older entry or a backup has had a value at least since the GC point.
+  const bound = Math.min(version.timestamp, state.gcPoint(read.keyspace))
+  return { ...row, createdAt: version.recreatedAt ?? bound }
 }
 
 /**

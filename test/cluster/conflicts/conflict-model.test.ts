@@ -213,10 +213,10 @@ class History {
     const stored = edits.filter(({ at }) => this.stored.has(at))
     const count = Math.max(seen.count, ...stored.map(({ at }) => this.stored.get(at)!))
     const isNew = seen.value === undefined || startOf(seen, stored) !== 'same'
-    const hasCreated = isNew && !this.lost.has(stored.at(-1)?.at ?? 0)
+    const hasLost = this.lost.has(stored.at(-1)?.at ?? 0)
     const isAnswer = redoneAt !== undefined && stored.length === 0
     const base = { ...localOf(seen, stored), count }
-    const createdBy = hasCreated ? count : seen.count
+    const createdBy = isNew ? (hasLost ? 0 : count) : seen.count
     return { base, createdBy, isAnswer, edits: edits.slice(stored.length) }
   }
 
@@ -299,11 +299,11 @@ function redone(
   const [theirs, mine, start] = [localOf(stored, []), localOf(base, open), startOf(base, open)]
   const isAnother = hasGap && base.value !== undefined && theirs.value !== undefined
   const isBase = !isAnother && isSame(base.value, theirs.value)
-  if (isBase && base.expiresAt === theirs.expiresAt && start !== 'expired') return open
   const edit = { at: open.at(-1)!.at, followsExpiry: false }
   const nothing = [{ ...edit, isVoid: true }]
   const isKept = isSame(mine.value, base.value)
   if (start === 'same' && isKept && mine.expiresAt === base.expiresAt) return nothing
+  if (isBase && base.expiresAt === theirs.expiresAt && start !== 'expired') return open
   const created = mine.value ? [{ ...edit, put: mine.value }] : []
   if (start !== 'same' && !theirs.value) return mine.value ? created : nothing
   if (start !== 'same') return isBase && start === 'deleted' ? [edit, ...created] : undefined

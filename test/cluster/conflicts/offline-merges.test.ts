@@ -106,7 +106,7 @@ describe('an offline put that is redone', () => {
   it('is dropped if its TTL has passed, also if the stored value equals its base', async () => {
     const session = await fetched('base')
     session.put(key, 'mine', { ttlMs: 100 })
-    await run(office.delete(key).then(() => office.put(key, 'base')))
+    await run(office.put(key, 'base'))
     await cluster.time.pass(200)
     await redoAfterConflict(session)
     assert.equal(await stored(), 'base')

@@ -82,15 +82,46 @@ describe('an offline edit of a record that another has replaced', () => {
     assert((await sdk.conflictsOf(session.commit(van)))[0]!.recreatedAt)
   })
 
-  it('does not reach the record that has won over its own', async () => {
+  for (const base of [undefined, { guest: 'Eve' }]) {
+    for (const answer of [{ action: 'theirs' }, { action: 'put', value: { guest: 'Bob', n: 1 } }]) {
+      it(`does not reach the record that ${answer.action} has chosen over its ${base ? 'new' : 'first'} one`, async () => {
+        const session = await fetched(base)
+        if (base) session.delete(key)
+        session.put(key, { guest: 'Ada' })
+        await run(office.put(key, { guest: 'Bob', n: 1 }))
+        const resolve = () => (session.mergePatch(key, { paid: true }), answer)
+        await run(session.commit(van, { resolve }))
+        await sdk.conflictsOf(session.commit(van))
+        assert.deepEqual(await stored(), { guest: 'Bob', n: 1 })
+      })
+    }
+  }
+
+  it('still reaches its own record if a later edit of its writer has lost', async () => {
     const session = await fetched()
-    session.put(key, { guest: 'Ada' })
-    await run(office.put(key, { guest: 'Bob' }))
-    const resolve = () => (session.mergePatch(key, { paid: true }), { action: 'theirs' }) as const
-    await run(session.commit(van, { resolve }))
-    await sdk.conflictsOf(session.commit(van))
-    assert.deepEqual(await stored(), { guest: 'Bob' })
+    session.put(key, { guest: 'Ada', note: '' })
+    const older = restarted(session)
+    await run(session.commit(van))
+    session.mergePatch(key, { note: 'mine' })
+    await run(office.mergePatch(key, { note: 'theirs' }))
+    await run(session.commit(van, answering('theirs')))
+    older.mergePatch(key, { paid: true })
+    await run(older.commit(van))
+    assert.deepEqual(await stored(), { guest: 'Ada', note: 'theirs', paid: true })
   })
+
+  for (const redoesFirst of [false, true]) {
+    it(`adds only the increments since the expiry${redoesFirst ? ', also after a redo' : ''}`, async () => {
+      const session = await fetched(10n, { ttlMs: 500 })
+      session.increment(key, 100)
+      await cluster.time.pass(1_000)
+      session.increment(key, 2)
+      if (redoesFirst) await run(session.redo(van, [key]))
+      await run(office.increment(key, 5))
+      await run(session.commit(van, answering('redo')))
+      assert.equal(await stored(), 7n)
+    })
+  }
 })
 
 describe('an answer that changes nothing', () => {
@@ -307,6 +338,28 @@ describe('the answer that session.redo records', () => {
     }
     await sdk.conflictsOf(restarted(session).commit(van, { resolve }))
     assert.deepEqual([await stored(), session.pending.length], [{ c: 1 }, 1])
+  })
+
+  it('is discarded by takeTheirs, without the edits that follow that call', async () => {
+    const session = await fetched(10n)
+    session.increment(key, 100)
+    await run(office.increment(key))
+    const calls = Promise.all([session.redo(van, [key]), session.takeTheirs(van, [key])])
+    session.increment(key, 5)
+    await run(calls.then(() => session.commit(van)))
+    assert.equal(await stored(), 16n)
+  })
+
+  it('adds no whole value to the export with each redo', async () => {
+    const body = randomBytes(50_000).toString('hex')
+    const session = await fetched({ body, mine: 0, theirs: 0 })
+    for (let round = 1; round <= 10; round++) {
+      session.mergePatch(key, { mine: round })
+      await run(office.mergePatch(key, { theirs: round }).then(() => session.redo(van, [key])))
+    }
+    assert(session.export().length < 2 * body.length)
+    await run(restarted(session).commit(van))
+    assert.deepEqual(await stored(), { body, mine: 10, theirs: 10 })
   })
 
   it('is refused by import if its edits are not those that it stands for', async () => {

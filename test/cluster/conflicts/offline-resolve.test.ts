@@ -291,6 +291,20 @@ describe('the option resolve during an upgrade', () => {
       [{ action: 'theirs' }, 'theirs'],
     ] as const)
       assert.deepEqual(await older.waitFor(resultOf(answer)), ['APPLIED', value])
+    await older.waitFor(
+      kv.put('bill', { guest: 'Ada', note: '' }).then(() => session.fetch(kv, ['bill'])),
+    )
+    session.mergePatch('bill', { note: 'mine' })
+    const canRedos = []
+    const resolve = async ({ canRedo }) => {
+      if (canRedos.push(canRedo) > 1) return { action: 'theirs' } as const
+      await kv.delete('bill').then(() => kv.put('bill', { guest: 'Bob', note: '' }))
+      return { action: 'redo' } as const
+    }
+    await older.waitFor(
+      kv.mergePatch('bill', { note: 'theirs' }).then(() => session.commit(kv, { resolve })),
+    )
+    assert.deepEqual(canRedos, [true, false])
     const alone = (more) =>
       commit(older.client(1), { key: 'k', date: 1, receiptsOnly: true, ...more })
     assert.equal((await older.waitFor(alone({}))).result, 'UNIMPLEMENTED')

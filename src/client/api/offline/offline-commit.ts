@@ -135,7 +135,10 @@ export class OfflineCommit {
     const found = await examine(call, states, await beginSnapshot(call))
     return states.flatMap((before) => {
       const id = idOf(before)
-      const examined = found.get(id)!
+      const seen = found.get(id)!
+      // Below cluster version 17, only a conflict tells of a new record.
+      const createdAt = seen.head.createdAt ?? conflicts.get(id)?.recreatedAt
+      const examined = { ...seen, head: { ...seen.head, createdAt } }
       this.open.set(id, before)
       this.settle(id, examined.receipts, {})
       const state = this.open.get(id)
@@ -240,8 +243,10 @@ export class OfflineCommit {
       const written = result?.kind === 'written' ? result : undefined
       const { writer, sequence } = state.log.at(-1)!
       const { timestamp } = written ?? response
-      const receipt = { sequence, timestamp, outcome: written?.outcome }
-      this.settle(idOf(state), new Map([[writer, receipt]]), written ?? {})
+      // Edits that were made during a question continue from `mine`, and not from its answer.
+      const mine = (this.answers.get(idOf(state))?.question.state ?? state).local.value
+      const outcome = isSameValue(mine, state.local.value) ? written?.outcome : 'LOST'
+      this.settle(idOf(state), new Map([[writer, { sequence, timestamp, outcome }]]), written ?? {})
     })
   }
 

@@ -98,14 +98,8 @@ function sideOf(version: Base): ConflictSide {
   const { timestamp, value, author = '' } = version
   const { actors, counters, dropped } = clockOf(version)
   const clock = Object.fromEntries(actors.map((actor, at) => [actor, counters[at]!]))
-  return {
-    timestamp,
-    value: ownValue(value),
-    author,
-    truncated: false,
-    clock,
-    clockDropped: dropped,
-  }
+  const whole = { value: ownValue(value), truncated: false }
+  return { timestamp, ...whole, author, clock, clockDropped: dropped }
 }
 
 function fieldOf(field: ConflictingField): ConflictField {

@@ -158,14 +158,6 @@ function baseOf(row: WireRow): Base {
   const context = new Uint8Array(row.context ?? [])
   // The row of an expired value still has its expiry.
   const expiry = value === undefined ? 0 : (row.expiry ?? 0)
-  return {
-    value,
-    expiry,
-    timestamp,
-    context,
-    ownAt: 0,
-    createdBy: timestamp,
-    author: row.author || undefined,
-    createdAt: row.createdAt || undefined,
-  }
+  const origin = { author: row.author || undefined, createdAt: row.createdAt || undefined }
+  return { value, expiry, timestamp, context, ownAt: 0, createdBy: timestamp, ...origin }
 }

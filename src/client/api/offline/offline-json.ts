@@ -21,14 +21,8 @@ import type { Scalar, Value } from '../../../versions/value.ts'
 import { isWellFormedValue } from '../../../versions/value-codec.ts'
 import { POLICIES } from '../../../versions/version.ts'
 import type { OfflineClockState } from './offline-clock.ts'
-import {
-  idOf,
-  isSameEdit,
-  replay,
-  type Contents,
-  type KeyState,
-  type LoggedEdit,
-} from './offline-log.ts'
+import { applyDelta, deltaOf } from './offline-delta.ts'
+import { idOf, isSameEdit, replay, type KeyState, type LoggedEdit } from './offline-log.ts'
 import { fromOlderKey } from './offline-older-exports.ts'
 import { LIST_EDITS } from '../../../versions/edit.ts'
 
@@ -136,11 +130,12 @@ function makeSchema() {
     }),
     log: z.array(z.discriminatedUnion('op', [put, keep, ...relative(logged)])),
   }
-  const replaced = z.strictObject({ ...edits, stored: rules, policy: z.enum(POLICIES) })
+  // Its base's value may be a `delta` against that of the base before it in the export.
+  const older = { ...edits, delta: delta.optional(), stored: rules, policy: z.enum(POLICIES) }
   const key = z.strictObject({
     ...name,
     ...edits,
-    replaced: z.array(replaced).optional(),
+    replaced: z.array(z.strictObject(older)).optional(),
     options: z.strictObject({ onConflict, merge, lacksKeyspace: flag }),
     tried: z.strictObject({ onConflict, merge }).optional(),
   })
@@ -232,26 +227,11 @@ export function fromJson(text: string, named?: string): OfflineState {
   const keys = new Map<string, KeyState>()
   for (const each of given) {
     const moves = each.options.lacksKeyspace === true && keyspace !== ''
-    const shared = {
+    const state = stateOf({
       ...each,
       keyspace: moves ? keyspace : canonicalKeyspace(each.keyspace),
       options: moves ? { ...each.options, lacksKeyspace: undefined } : each.options,
-    }
-    const stateOf = (
-      { base, log }: Pick<KeyState, 'base' | 'log'>,
-      replaced: KeyState['replaced'],
-    ): KeyState => {
-      const [first, last] = [log[0], replaced?.state.log.at(-1)]
-      if (replaced && !(first && last && isSameEdit(first, last)))
-        throw damaged(`the edits of "${keyText(each.key)}" do not fit`)
-      const local = localOf({ key: each.key, base, log })
-      return { ...shared, base, log, local, inDoubt: log.length, replaced }
-    }
-    const replaced = each.replaced?.reduceRight<KeyState['replaced']>(
-      (inner, { stored, policy, ...edits }) => ({ state: stateOf(edits, inner), stored, policy }),
-      undefined,
-    )
-    const state = stateOf(each, replaced)
+    })
     // One key can appear under two names of its keyspace.
     if (!keys.get(idOf(state))?.log.length) keys.set(idOf(state), state)
     else if (state.log.length > 0)
@@ -265,10 +245,24 @@ export function canonicalKeyspace(keyspace: string): string {
   return shownKeyspace(keyspaceName(keyspace))
 }
 
-function localOf({ key, base, log }: Pick<KeyState, 'key' | 'base' | 'log'>): Contents {
+/** Replays the log, and those that its answers stand for. */
+function stateOf(given: Imported): KeyState {
+  const { key, base, log, replaced: [inner, ...others] = [] } = given
   try {
     const local = replay(key, base, log)
-    if (local.digest === undefined) return local
+    const state = { ...given, local, inDoubt: log.length, replaced: undefined }
+    if (local.digest !== undefined) throw new MalformedBytes('the last put has no value')
+    if (inner === undefined) return state
+    const { stored, policy, delta, log: edits } = inner
+    const value = delta ? applyDelta(delta, base.value) : inner.base.value
+    const before = stateOf({
+      ...given,
+      base: { ...inner.base, value },
+      log: edits,
+      replaced: others,
+    })
+    if (log[0] && edits.length > 0 && isSameEdit(log[0], edits.at(-1)!))
+      return { ...state, replaced: { state: before, stored, policy } }
   } catch (error) {
     if (!(error instanceof RingKvError || error instanceof MalformedBytes)) throw error
   }
@@ -279,6 +273,9 @@ function damaged(why: string): RingKvError {
   return invalid(`not a valid offline session export: ${why}`)
 }
 
+type Imported = Omit<KeyState, 'local' | 'inDoubt' | 'replaced'> &
+  Pick<Parsed['keys'][number], 'replaced'>
+type Parsed = Extract<z.output<ReturnType<typeof makeSchema>>, { format: typeof FORMAT }>
 /** Only what the schema can import may be exported. */
 type Exported = Extract<z.input<ReturnType<typeof makeSchema>>, { format: typeof FORMAT }>
 type KeyJson = Exported['keys'][number]
@@ -288,8 +285,13 @@ function keyJson(state: KeyState): KeyJson {
   const { keyspace, key, options, tried } = state
   const { onConflict, merge, lacksKeyspace } = options
   const replaced: NonNullable<KeyJson['replaced']> = []
-  for (let each = state.replaced; each !== undefined; each = each.state.replaced)
-    replaced.push({ ...editsJson(each.state), stored: each.stored, policy: each.policy })
+  for (let outer = state; outer.replaced !== undefined; outer = outer.replaced.state) {
+    const { state: inner, stored, policy } = outer.replaced
+    const delta =
+      outer.base.value && inner.base.value && deltaOf(outer.base.value, inner.base.value)
+    const base = delta ? { ...inner.base, value: undefined } : inner.base
+    replaced.push({ ...editsJson({ ...inner, base }), delta, stored, policy })
+  }
   return {
     keyspace,
     key: base64Of(keyBytes(key)),

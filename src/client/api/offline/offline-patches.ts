@@ -36,11 +36,13 @@ type Path = readonly string[]
 function testsOf({ base, log }: KeyState): PatchStep[] {
   if (startOf(base, log) !== 'same') return []
   const steps = log.flatMap((edit) => (edit.op === 'patch' ? edit.steps : []))
-  return distinct(steps.filter(({ op }) => op === 'test')).filter((test) => holds(test, base.value))
+  return holding(distinct(steps.filter(({ op }) => op === 'test')), base.value)
 }
 
-function holds(test: PatchStep, value: Value | undefined): boolean {
-  return value?.type === 'json' && applyPatch(value.value, [test], Infinity).kind === 'edited'
+function holding(tests: PatchStep[], value: Value | undefined): PatchStep[] {
+  if (tests.length === 0 || value?.type !== 'json') return []
+  const hold = (some: PatchStep[]) => applyPatch(value.value, some, Infinity).kind === 'edited'
+  return hold(tests) ? tests : tests.filter((test) => hold([test]))
 }
 
 /** The tests for a commit, which must not hold for another element that has taken an index. */
@@ -143,8 +145,7 @@ export function intentOf(
       ? { ...step, path }
       : []
   })
-  const tests = (testsFor(state, stored, rules) ?? []).filter((test) => holds(test, stored))
-  const steps = [...tests, ...increments]
+  const steps = [...holding(testsFor(state, stored, rules) ?? [], stored), ...increments]
   return slicesOf(steps, PATCH_STEPS_MAX).map((some) => ({ op: 'patch', steps: some }))
 }
 
@@ -208,13 +209,11 @@ function follow(
     if (child && source.isArray && target.isArray && rule?.kind !== 'position') {
       const idName = rule?.kind === 'key' ? rule.name : ID
       const id = idOf(child, idName, { steps: 0 })
-      const isIt = (node: JsonNode | undefined): boolean =>
-        node !== undefined && (id ?? child.text) === (idOf(node, idName, { steps: 0 }) ?? node.text)
-      const hasStayed = id === undefined ? mayHaveChanged : isIt(nodeAt(target, [name]))
-      const indexes = hasStayed
-        ? [name]
-        : target.elements().flatMap((node, at) => (isIt(node) ? String(at) : []))
-      if (indexes.length !== 1) return undefined
+      const indexes =
+        id === undefined && mayHaveChanged
+          ? [name]
+          : indexesOf(target, idName).get(id ?? child.text)
+      if (indexes?.length !== 1) return undefined
       found[depth] = indexes[0]!
     }
     ;[source, target] = [child, nodeAt(target, [found[depth]!])]
@@ -223,18 +222,33 @@ function follow(
   return found
 }
 
+// A log can look up thousands of fields of one document, so each part of it is opened once.
+const roots = new WeakMap<Value, JsonNode>()
+const children = new WeakMap<JsonNode, ReadonlyMap<string, JsonNode>>()
+const identities = new WeakMap<JsonNode, Map<string, ReadonlyMap<string, string[]>>>()
+
 function rootOf(value: Value | undefined): JsonNode | undefined {
-  return value?.type === 'json' ? new JsonNode(value.value) : undefined
+  if (value?.type !== 'json') return undefined
+  return roots.getOrInsertComputed(value, () => new JsonNode(value.value))
 }
 
 function nodeAt(root: JsonNode | undefined, path: Path): JsonNode | undefined {
-  let node = root
-  for (const name of path) {
-    if (node?.isArray !== true) node = node?.isObject ? node.members().get(name) : undefined
-    else {
-      const elements = node.children()
-      node = Number(name) < elements.count ? elements.node(Number(name)) : undefined
-    }
-  }
-  return node
+  return path.reduce((node, name) => node && childrenOf(node).get(name), root)
+}
+
+/** By name or index. */
+function childrenOf(node: JsonNode): ReadonlyMap<string, JsonNode> {
+  return children.getOrInsertComputed(node, () => {
+    if (node.isObject) return node.members()
+    return new Map(node.isArray ? node.elements().map((each, at) => [String(at), each]) : [])
+  })
+}
+
+/** The indexes of an array's elements, by their ids or else their texts. */
+function indexesOf(array: JsonNode, idName: string): ReadonlyMap<string, string[]> {
+  const elements = childrenOf(array)
+  const identify = (at: string) =>
+    idOf(elements.get(at)!, idName, { steps: 0 }) ?? elements.get(at)!.text
+  const byName = identities.getOrInsertComputed(array, () => new Map())
+  return byName.getOrInsertComputed(idName, () => Map.groupBy(elements.keys(), identify))
 }

@@ -8,8 +8,10 @@
  * | the edits | the result |
  * | --- | --- |
  * | have changed nothing | the stored value |
- * | were made on the stored value | their own |
+ * | were made on the stored value | their own, and the log stays as it is |
+ * | have ended with the TTL of a put | the stored value, and the log goes |
  * | only add amounts, or add and remove elements | the same on the stored value, or on nothing |
+ * | have ended the value, and nothing else has changed it | their own |
  * | were made on a record that is gone, or have started a new one | refused |
  * | anything else | the node's merge, in which they win a string or number that both changed |
  */
@@ -60,30 +62,42 @@ function decide(state: KeyState, seen: Seen, force: boolean): KeyState | Refusal
   const { key, base, local } = state
   const { at, head, rules } = seen
   const start = startOf(base, state.log)
-  const isSameRecord = force || recreationOf(base, head) === undefined
-  const isUnchanged = isSameRecord && hasValueOf(base, head.value)
-  // A put that has expired ends only the version that it has seen, and not an equal one.
-  const isSameVersion = head.timestamp === Math.max(base.timestamp, base.ownAt)
-  const live = state.log.slice(expiredCount(state.log, at))
   const from = following(base, head)
   const log = state.log.map((edit) => ({ ...edit, since: at }))
-  const stays = isUnchanged && !base.digest && base.expiry === head.expiry && start !== 'expired'
-  if (stays && (isSameVersion || live.length === log.length)) return { ...state, base: from, log }
-  if (live.length === 0) return unedited(state, from)
   const answer = (operations: readonly Operation[], result?: Contents): KeyState =>
     answered({ ...state, log }, { ...seen, head: from }, operations, result)
-
   const settings = settingsOf(state, rules)
   const tests = testsFor(state, head.value, settings.declared)
   // Under `lww`, a field that was changed and changed back counts.
-  const isKept = rules.fields.length === 0 && hasValueOf(base, local.value)
-  if (start === 'same' && isKept && local.expiry === base.expiry && tests?.length === 0)
-    return answer([])
+  const isKept = start === 'same' && rules.fields.length === 0 && hasValueOf(base, local.value)
+  if (isKept && local.expiry === base.expiry && tests?.length === 0) return answer([])
+
+  const isAnother = recreationOf(base, head) !== undefined
+  const isSameRecord = force || !isAnother
+  const isUnchanged = isSameRecord && hasValueOf(base, head.value)
+  const expired = expiredCount(log, at)
+  // A put that has expired ends only the version that it has seen, and not an equal one.
+  const mayStay = expired === 0 || head.timestamp === Math.max(base.timestamp, base.ownAt)
+  const stays = isUnchanged && !base.digest && base.expiry === head.expiry && start !== 'expired'
+  if (stays && mayStay) return { ...state, base: from, log }
+  if (expired === log.length) return unedited(state, from)
+
+  // If the old value is gone on both sides, the edits from before its end have gone with it.
+  const isGone = head.value === undefined || isAnother
+  const ends = log.map((edit, index) =>
+    edit.op === 'delete' ? index + 1 : edit.followsExpiry ? index : 0,
+  )
+  const live = log.slice(isGone ? ends.reduce((a, b) => Math.max(a, b)) : expired)
+  const isContinued = start === 'same' && isSameRecord && hasValue(base) === hasValue(head)
+  if ((isGone || start !== 'deleted') && onlyAdds(base, live, head, isContinued)) {
+    const added = answer(live)
+    // Removals must not bring a deleted list back, empty.
+    return head.value || !isSameValue(added.local.value, { type: 'list', value: [] })
+      ? added
+      : answer([])
+  }
   if (head.value === undefined && start !== 'same') return answer([], local)
   if (isUnchanged && start === 'deleted') return answer([{ op: 'delete' }], local)
-  const isContinued = start === 'same' && isSameRecord && hasValue(base) === hasValue(head)
-  const added = start === 'deleted' ? undefined : additionsOf(base, live, head, isContinued)
-  if (added !== undefined) return answer(added)
   const endsBase = start === 'deleted' && local.value === undefined
   if (!isSameRecord || (start !== 'same' && !endsBase)) return { reason: 'INCOMPATIBLE' }
   if (tests === undefined) return { reason: 'OVERLAPPING_EDITS' }
@@ -128,16 +142,16 @@ function merge(
 }
 
 /**
- * The edits, if they mean the same on any value. That includes the increments of a document that
+ * Whether the edits mean the same on any value. That includes the increments of a document that
  * holds only counts: whoever has deleted the counts may have added them up.
  * @param isContinued whether the stored value descends from the base
  */
-function additionsOf(
+function onlyAdds(
   base: Base,
   edits: readonly LoggedEdit[],
   head: Base,
   isContinued: boolean,
-): readonly Operation[] | undefined {
+): boolean {
   const count = ({ value }: Base, element: Scalar): number =>
     value?.type === 'list' ? value.value.filter((each) => isSameValue(each, element)).length : 0
   const adds = (edit: LoggedEdit): boolean => {
@@ -147,11 +161,7 @@ function additionsOf(
     const isSeen = (each: Scalar) => count(head, each) <= count(base, each)
     return !head.value || (isContinued && (edit.older !== undefined || edit.elements.every(isSeen)))
   }
-  if (!edits.every(adds)) return undefined
-  // Removals alone would bring a deleted list back, empty.
-  const isVoid =
-    head.value === undefined && edits.every(({ op }) => ['keep', 'remove'].includes(op))
-  return isVoid ? [] : edits
+  return edits.length > 0 && edits.every(adds)
 }
 
 /** The number of leading edits that have ended with the TTL of a put. */

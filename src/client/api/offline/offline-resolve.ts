@@ -90,9 +90,7 @@ export class Question {
 
   constructor(state: KeyState, examined: Examined, conflict: Conflict) {
     this.state = state
-    // Below cluster version 17, only a conflict tells of a new record.
-    const createdAt = examined.head.createdAt ?? conflict.recreatedAt
-    this.examined = { ...examined, head: { ...examined.head, createdAt } }
+    this.examined = examined
     this.conflict = conflict
   }
 

@@ -62,12 +62,12 @@ import {
   unedited,
   valueAt,
   withoutEarlyExpiries,
-  withoutFirst,
   type Base,
   type Contents,
   type KeyState,
   type LoggedEdit,
   type Operation,
+  type Receipt,
   type Receipts,
 } from './offline-log.ts'
 import { redone } from './offline-redo.ts'
@@ -290,7 +290,11 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     FETCH_KEYS.require(options)
     const names = this.namesFor(kv, keys, options)
     const last = this.sequence
-    const isLater = (edit: LoggedEdit) => edit.writer === this.writer && edit.sequence > last
+    /** The edits from before the call count as lost. */
+    const lost = ({ writer }: LoggedEdit): [string, Receipt] => {
+      const sequence = writer === this.writer ? last : Infinity
+      return [writer, { sequence, timestamp: 0, outcome: 'LOST' }]
+    }
     await this.turns.run(kv.core, options, async (left) => {
       const call = this.callOf(kv, left)
       const heads = new Map<string, Base>()
@@ -306,10 +310,9 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
       for (const name of names) {
         const head = heads.get(idOf(name))
         const state = this.keys.get(idOf(name))
-        const count = state?.log.findIndex(isLater) ?? -1
+        const rest = state && settled(state, new Map(editsOf(state).map(lost)))
         if (head === undefined) this.keys.delete(idOf(name))
-        else if (count >= 0) this.keys.set(idOf(name), withoutFirst(state!, count))
-        else this.keys.set(idOf(name), unedited(name, head))
+        else this.keys.set(idOf(name), rest?.log.length ? rest : unedited(name, head))
       }
     })
   }
@@ -335,7 +338,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * or a number that both changed, unless a rule decides it. A put whose TTL has passed is dropped.
    * A key that fails is left unchanged, and the others are redone.
    * @throws `CONFLICT` if that is not possible without a guess, would undo a deletion, or would
-   * reach   a record that has replaced the edited one. Keep such edits for the option `resolve` of
+   * reach a record that has replaced the edited one. Keep such edits for the option `resolve` of
    * `commit`.
    * @throws `TYPE_MISMATCH`, `OVERFLOW` or `PATCH_FAILED` if an increment, append or test fails.
    *   `details.keys` lists all such keys (see `isRedoFailed`), for `takeTheirs`.
@@ -562,9 +565,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
             this.refresh(this.callOf(kv, options), stored),
           )
         } catch (error) {
-          const questions = resolve && (await commit.questions(call, error).catch(rethrowAdvised))
-          if (questions === undefined) throw advised(error)
-          return { questions, error }
+          const questions = resolve && (await commit.questions(call, error).catch(throwAdvised))
+          return questions === undefined ? throwAdvised(error) : { questions, error }
         }
       })
       if (Array.isArray(ended)) return ended
@@ -633,14 +635,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     for (const { state, result, isAsSent } of stored) {
       const { timestamp = 0, context } = result
       if (!isAsSent || context === undefined) continue
-      heads.set(idOf(state), {
-        ...state.base,
-        timestamp,
-        context,
-        ownAt: 0,
-        createdBy: timestamp,
-        author: this.actor,
-      })
+      const version = { timestamp, context, ownAt: 0, createdBy: timestamp, author: this.actor }
+      heads.set(idOf(state), { ...state.base, ...version })
     }
     const unread = stored.map(({ state }) => state).filter((state) => !heads.has(idOf(state)))
     try {
@@ -829,10 +825,6 @@ async function ask(
   }
 }
 
-function rethrowAdvised(error: unknown): never {
-  throw advised(error)
-}
-
 function isQualified(key: unknown): key is Omit<OfflineKey, 'key'> {
   const { keyspace, keyBytes } = Object(key) as Partial<OfflineKey>
   return typeof keyspace === 'string' && types.isUint8Array(keyBytes)
@@ -849,16 +841,16 @@ function checkedMerge({ onConflict, merge }: KeyState['options']): MergeRules | 
   return merge && { ...merge }
 }
 
-/** The error of a commit, with the advice that applies to a session. */
-function advised(error: unknown): unknown {
-  if (!(error instanceof RingKvError)) return error
+/** Throws the error of a commit, with the advice that applies to a session. */
+function throwAdvised(error: unknown): never {
+  if (!(error instanceof RingKvError)) throw error
   if (['NO_QUORUM', 'DEADLINE', 'OVERLOADED'].includes(error.code)) {
     const retry = new RingKvError('RETRY', `nothing was committed: ${error.message}`)
-    return Object.assign(retry, { cause: error })
+    throw Object.assign(retry, { cause: error })
   }
   if (error.code === 'OUTCOME_UNKNOWN')
     error.message = error.message.replace(RESOLVE_ADVICE, 'Commit again: no edit is applied twice')
   if (error.code === 'TXN_TOO_LARGE')
     error.message += '. An offline session commits some keys at a time with commit(kv, { keys })'
-  return error
+  throw error
 }

@@ -65,9 +65,14 @@ export function settled(state: KeyState, receipts: Receipts): KeyState {
   const last = covering.reduce((one, other) => (other.timestamp > one.timestamp ? other : one))
   const prefix = coveredPart(state, receipts)
   const isNew = !hasValue(base) || startOf(base, prefix.log) !== 'same'
-  // A value that has lost was never created.
-  const createdBy = isNew && last.outcome !== 'LOST' ? last.timestamp : base.createdBy || 1
-  const next = { ...state, base: { ...base, ownAt: last.timestamp, createdBy } }
+  // A value that has lost was never created, so any stored one is another record. The outcome of a
+  // later commit says nothing about these edits.
+  const hasLost = last.outcome === 'LOST' && last.sequence === prefix.log.at(-1)!.sequence
+  const createdBy = isNew ? (hasLost ? 1 : last.timestamp || 1) : base.createdBy
+  const next = {
+    ...state,
+    base: { ...base, ownAt: Math.max(base.ownAt, last.timestamp), createdBy },
+  }
   if (prefix.log[0] === log[0]) return withoutFirst(next, prefix.log.length)
   return lapsed(next, prefix, settled(replaced!.state, receipts))
 }
