@@ -98,6 +98,14 @@ export const LAST_STEPS: MutantGroup = {
       caughtBy: { ...SHARD, sim: SALES },
     },
     {
+      name: 'aborted-last-step-logs-merges',
+      rule: 'the conflict log has no merges of a last step that aborts',
+      where: PREPARE,
+      find: 'context.dropResolved()',
+      put: '',
+      caughtBy: { tests: ['test/shard/state/conflict-log.test.ts'] },
+    },
+    {
       name: 'last-step-ignores-conditions',
       rule: 'a last step commits only while its conditions have the planned result',
       where: PREPARE,

@@ -10,6 +10,7 @@ import {
   int,
   KEYSPACE,
   kindOf,
+  lastStep,
   LIMITS,
   operationId,
   plain,
@@ -142,6 +143,17 @@ describe('the conflict log', () => {
     )
     assert.equal(kindOf(shard.one(abort(id))), 'rejected')
     assert.deepEqual(conflictsOf(shard.replica, 'n').records, [])
+  })
+
+  it('records the resolved conflicts of a last step only if it commits', () => {
+    const shard = new TestShard()
+    const context = stale(shard, 'n', 10, 15)
+    const writes = [put('n', int(12), { context, mergeRules: AS_COUNTER })]
+    const abortRecord = { code: 'CONFLICT', message: '' } as const
+    shard.one(lastStep(operationId(7), writes, { abortRecord }))
+    assert.deepEqual(outcomes(conflictsOf(shard.replica, 'n')), [])
+    shard.one(lastStep(operationId(8), writes))
+    assert.deepEqual(outcomes(conflictsOf(shard.replica, 'n')), ['MERGED'])
   })
 
   it('records the conflict that rejected a prepare', () => {

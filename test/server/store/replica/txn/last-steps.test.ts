@@ -1,5 +1,6 @@
 /** How a leader orders last steps with locks, reservations and commit turns. */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { keyOfText, timestamp } from '../../../../../src/base/ids.ts'
 import { RESERVATION_WAIT_MS } from '../../../../../src/base/reservation-limits.ts'
 import type { ReserveRead } from '../../../../../src/shard/messages/request.ts'
@@ -118,6 +119,7 @@ describe('last steps on a leader', () => {
 describe('commit turns on a leader', () => {
   it('pass on with the end of their transaction, and report a wait', () => {
     const led = new TestLeader()
+    const lockWait = sinon.spy(led.load, 'lockWait')
     const [first, second] = [reserve(led, 2, { keys: TURN }), reserve(led, 3, { keys: TURN })]
     led.submit(prepare(operationId(2), [put('k', 'x')]))
     settle(led)
@@ -129,6 +131,7 @@ describe('commit turns on a leader', () => {
       return outcome.reply.hasWaited
     })
     assert.deepEqual(hasWaited, [undefined, true])
+    assert.deepEqual(lockWait.args, [[K]], 'the wait counts for the key')
   })
 
   it('delay no write and no other reservation', () => {
