@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { checkNumericConditions } from '../../src/cli/kvctl/keys/numeric-conditions.ts'
 import * as fc from 'fast-check'
 import { keyBytes } from '../../src/base/ids.ts'
 import { CliError } from '../../src/base/exit.ts'
@@ -180,5 +181,13 @@ describe('kvctl txn: scripts', () => {
 
   it('report the line number of an error', () => {
     assert.throws(() => parseScript('get a\nput b'), usage(/^line 2: put needs/))
+  })
+})
+
+describe('a condition on a number without a type flag', () => {
+  it('excludes the integer too with !=, since the key may get one after the check', async () => {
+    const conditions = ['a != -7', 'b = 1', 'c != 1 --text', 'd != 0.5'].map(parseCondition)
+    const added = await checkNumericConditions({ getMany: () => Promise.resolve([]) }, conditions)
+    assert.deepEqual(added, [parseCondition('a != -7 --int')])
   })
 })

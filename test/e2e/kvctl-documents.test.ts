@@ -72,6 +72,20 @@ describe('kvctl with documents', () => {
     assert.equal(await kvctl('get doc:if'), '{"a":1}')
   })
 
+  it('refuses to compare a stored integer with a number that has no type flag', async () => {
+    await kvctl(`txn 'put if:int 0 --int' 'put if:text 0'`)
+    const txn = (condition: string, exit = 0) =>
+      kvctl(`txn 'incr if:runs' --if '${condition}'`, exit)
+    for (const rest of ['= 0', '!= 0', '< 1', '> -1', '<= 0.5', '>= 1e3', '!= "0"'])
+      assert.match(await txn(`if:int ${rest}`, 2), /"if:int" holds an integer.*--int.*--text/)
+    await kvctl(`txn -f ${fileOf('if.txt', 'if if:int != 0\nincr if:runs\n')}`, 2)
+    for (const condition of ['if:int != 0 --int', 'if:int = 0 --text', 'if:text != 0', 'if:no = 0'])
+      await txn(condition, 4)
+    await kvctl('get if:runs', 3)
+    const holding = ['if:int >= 0 --int', 'if:int != 0 --text', 'if:int != none', 'if:text = 0']
+    for (const condition of [...holding, 'if:text != 00', 'if:no != 0']) await txn(condition)
+  })
+
   it('watches from the current rows with --initial, and resumes among them', async () => {
     for (const key of ['row:2', 'row:1']) await kvctl(`put ${key} {} --document`)
     const watch = 'watch --prefix row: --initial'

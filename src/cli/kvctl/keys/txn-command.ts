@@ -15,6 +15,7 @@ import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
 import { nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import { readText } from '../../../syntax/strict-text.ts'
+import { checkNumericConditions } from './numeric-conditions.ts'
 import { objectTextCheck } from './stored-collections.ts'
 import { runTraced, TRACE_FLAG, type TraceFlags, type TraceSpan } from './trace.ts'
 import {
@@ -40,8 +41,11 @@ Operations (each one argument, or one line of a file):
 ${operationsHelp()}
 
 Conditions (--if, all must hold; in a file: lines that begin with "if"):
-  'KEY exists'   'KEY absent'   'KEY = VALUE'   'KEY != VALUE'
-  'KEY < 5 --int' (also >, <= and >=)   'KEY version = TIME'
+  'KEY exists'   'KEY absent'   'KEY version = TIME'
+  'KEY =|!=|<|>|<=|>= VALUE [--text|--int|--bytes|--json|--document]'
+
+A VALUE is text by default, so compare an integer as in 'stock != 0 --int' or 'stock >= 1 --int'.
+A number without a flag is refused with exit code 2 if the key of its condition holds an integer.
 
 The transaction is atomic. Exit code 4 if a condition does not hold and there is no --else.
 
@@ -82,6 +86,7 @@ export function addTransactionCommand(program: KvctlCommand): void {
       const check = objectTextCheck(session)
       for (const put of [...script.then, ...script.else])
         if (put.op === 'put' && untypedPuts.has(put)) await check(put.key, put.value)
+      script.compare.push(...(await checkNumericConditions(kv, script.compare)))
       const { output } = session
       const result = await runTraced(
         { ...flags, output, dispatcher: kv.dispatcher },

@@ -4,7 +4,7 @@
  * ```
  * Operations:  see `SYNTAX`
  * Conditions:  KEY exists | KEY absent | KEY version =|!=|<|>|<=|>= TIME
- *              KEY =|!=|<|>|<=|>= VALUE [--int|--bytes|--json|--document]
+ *              KEY =|!=|<|>|<=|>= VALUE [--text|--int|--bytes|--json|--document]
  * ```
  *
  * In a file, a condition starts with `if`, an operation of the else branch with `else`, and a
@@ -114,6 +114,9 @@ const FLAGS = new Set(Object.values(SYNTAX).flatMap(({ flags = [] }) => flags))
 /** The puts whose value is text only because no flag states its type. */
 export const untypedPuts = new WeakSet<Operation<AnyValueInput>>()
 
+/** The conditions whose value is text only because no flag states its type. */
+export const untypedConditions = new WeakSet<Compare<AnyValueInput>>()
+
 /** Parses one operation. Throws a usage error that quotes the line. */
 export function parseOperation(line: string): Operation<AnyValueInput> {
   const { words, flags } = partsOf(splitWords(line), line)
@@ -163,7 +166,10 @@ export function parseCondition(line: string): Compare<AnyValueInput> {
     return { key, is: relationOf(rest[0]!, line), timestamp }
   }
   if (rest.length !== 1) throw invalidCondition(line)
-  return { key, is: relationOf(verb, line), value: parseValue(rest[0]!, valueFlags(flags)) }
+  const type = valueFlags(flags)
+  const condition = { key, is: relationOf(verb, line), value: parseValue(rest[0]!, type) }
+  if (!statesType(type)) untypedConditions.add(condition)
+  return condition
 }
 
 /** Parses a whole script. Errors include the line number. */
