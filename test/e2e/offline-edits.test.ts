@@ -25,6 +25,13 @@ describe('offline edits on three real nodes', () => {
   })
   after(() => cluster.destroy())
 
+  it('need a client that was connected with an actor', () => {
+    assert.throws(() => environment.office.offlineSession(), {
+      code: 'INVALID_ARGUMENT',
+      message: /pass the option actor to connect/,
+    })
+  })
+
   it('each count once while the nodes are killed in turn', async () => {
     let kills = 0
     const wait = async (): Promise<void> => {

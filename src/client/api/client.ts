@@ -6,7 +6,7 @@
  * if necessary. A retried write keeps its operation id, which shards deduplicate, so it takes
  * effect at most once.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyText, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import {
@@ -756,7 +756,10 @@ export class Client implements AsyncDisposable {
   offlineSession(options: Omit<OfflineOptions, 'actor' | 'keyspace'> = {}): OfflineSession {
     checkObject('the options of an offline session', options)
     const { actor, keyspace } = this.core.defaults
-    return new OfflineSession({ actor, keyspace, ...options })
+    const all = { actor, keyspace, ...options }
+    if (!all.actor)
+      throw invalid('an offline session needs an actor: pass the option actor to connect')
+    return new OfflineSession(all)
   }
 
   // ---- transactions -----------------------------------------------------------------------------

@@ -63,8 +63,7 @@ const GUARD_KEY =
   'use a guard key, which every transaction that affects the result reads and writes'
 const NO_PARTITION =
   'a query, count or list in a transaction is validated within one partition: give a partition, ' +
-  `as in { tx, partition: 'ada' }, or ${GUARD_KEY}. If the function only reads, pass ` +
-  "{ consistency: 'snapshot' } to transact"
+  `as in { tx, partition: 'ada' }, or ${GUARD_KEY}`
 /** The most stored rows that are asked for at once. */
 const PAGE_ROWS = 1000
 
@@ -235,7 +234,7 @@ export class TransactionSelections implements SelectionClient {
   private onlyPartition(keyspace: string): Uint8Array {
     const rule = this.core.dispatcher.routes.ruleOf(keyspace) ?? { kind: 'key' }
     if (determinesPartition(this.prefix, rule)) return keyBytes(impliedPartitionKey(this.prefix))
-    throw invalid(NO_PARTITION)
+    throw invalid(`${NO_PARTITION}. ${this.tx.snapshotAdvice}`)
   }
 
   private origin(id: number | undefined, reverse: boolean): Omit<CursorScope, 'kind' | 'bounds'> {

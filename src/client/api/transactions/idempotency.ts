@@ -30,17 +30,26 @@ export interface IdempotencyOptions {
    * and `json(value)`. Any other fails with `INVALID_ARGUMENT` before the commit.
    */
   readonly idempotencyKey?: LockedKey | undefined
-  /** How long the result is stored, in milliseconds from the commit. Default: one day. */
+  /**
+   * How long the result is stored, in milliseconds from the commit. Needs `idempotencyKey`.
+   * Default: one day.
+   */
   readonly idempotencyTtlMs?: DurationInput | undefined
 }
 
 /** @throws RingKvError INVALID_ARGUMENT, KEY_INVALID */
 export function idempotencyKeyOf(
   core: ClientCore,
-  { idempotencyKey, idempotencyTtlMs = TTL_MS_DEFAULT }: IdempotencyOptions,
+  { idempotencyKey, idempotencyTtlMs }: IdempotencyOptions,
 ): IdempotencyKey | undefined {
-  if (idempotencyKey === undefined) return undefined
-  const ttlMs = millisecondsOf('idempotencyTtlMs', idempotencyTtlMs)
+  if (idempotencyKey === undefined) {
+    if (idempotencyTtlMs === undefined) return undefined
+    throw invalid('idempotencyTtlMs needs an idempotencyKey, without which a repeat commits again')
+  }
+  const ttlMs =
+    idempotencyTtlMs === undefined
+      ? TTL_MS_DEFAULT
+      : millisecondsOf('idempotencyTtlMs', idempotencyTtlMs)
   expiryAfter(ttlMs, core.dispatcher.clusterClock.now(), 'idempotencyTtlMs')
   return new IdempotencyKey(keyNameOf(core, idempotencyKey, 'the idempotency key'), ttlMs)
 }

@@ -60,6 +60,7 @@ export interface Committed<Result> {
 
 type Body<Result> = (transaction: Transaction) => Promise<Result> | Result
 
+const WRITES = 'its function writes, or reads with forUpdate'
 const NO_USES: readonly KeyUse[] = []
 /** Milliseconds for confirming the reads of a body that has thrown after the deadline. */
 const LATE_CONFIRM_MS = 1000
@@ -105,11 +106,11 @@ async function run<Result>(
   const context = { core, age, deadlineMs, signal, returnsTimestamp }
   const locked = lock === undefined ? NO_USES : lockedKeys(core, lock)
   const key = idempotencyKeyOf(core, options)
-  if (isSnapshot(options) && locked.length === 0 && key === undefined) {
-    const report = await runOnSnapshot(context, body, actor)
-    if (report !== undefined) return report
-  }
-  return await runUntilCommitted(context, body, actor, locked, key)
+  if (!isSnapshot(options)) return await runUntilCommitted(context, body, actor, locked, key)
+  const option = key ? 'idempotencyKey' : locked.length > 0 ? 'lock' : undefined
+  const report = option === undefined ? await runOnSnapshot(context, body, actor) : undefined
+  const cause = option === undefined ? WRITES : `it has the option ${option}`
+  return report ?? (await runUntilCommitted(context, body, actor, locked, key, cause))
 }
 
 function isSnapshot({ consistency = 'strict' }: TransactOptions): boolean {
@@ -128,7 +129,7 @@ async function runOnSnapshot<Result>(
   const { core } = context
   const reads = new TransactionReads(context, snapshotMode(context))
   const calls = new TransactionCalls(core.dispatcher.scheduler)
-  const transaction = new Transaction(core, reads, calls, actor)
+  const transaction = new Transaction(core, reads, calls, actor, WRITES)
   const { result, error } = await runBody(transaction, calls, body)
   if (transaction.intendsToWrite) return undefined
   if (error !== undefined) throw error.thrown
@@ -141,6 +142,7 @@ async function runUntilCommitted<Result>(
   actor: string,
   locked: readonly KeyUse[],
   key: IdempotencyKey | undefined,
+  strictCause?: string,
 ): Promise<Committed<Result>> {
   const { core } = context
   const retries = new RetryState(context, locked)
@@ -148,7 +150,7 @@ async function runUntilCommitted<Result>(
     const { attempt, wanted } = retries
     const reads = new TransactionReads(context, strictMode(context, retries))
     const calls = new TransactionCalls(core.dispatcher.scheduler)
-    const transaction = new Transaction(core, reads, calls, actor)
+    const transaction = new Transaction(core, reads, calls, actor, strictCause)
     let bodyResult: BodyResult<Result>
     let ending: number | RingKvError | undefined
     let committing: string | undefined

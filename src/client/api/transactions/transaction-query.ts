@@ -62,7 +62,7 @@ export function queryAllOnSnapshot(
   const request = queryRequest(core, name, options)
   return queryAllIn(tx, options, ({ cursor, limit }) =>
     tx.track(async () => {
-      if (!tx.isSnapshot) throw invalid(NEEDS_SNAPSHOT)
+      if (!tx.isSnapshot) throw invalid(`${NEEDS_SNAPSHOT}. ${tx.snapshotAdvice}`)
       return readPage(tx.readStored, request, cursor, limit!)
     }, true),
   )

@@ -46,6 +46,8 @@ export interface ScannedRange {
 interface Source {
   /** The most stored rows that the commit can validate; `Infinity` = it needs none of them. */
   readonly rowsMax: number
+  /** See `Transaction.snapshotAdvice`. */
+  readonly snapshotAdvice: string
   /** Reads a page at the transaction's snapshot timestamp. */
   readPage(request: wire.ScanRequest.$Properties): Promise<Page>
   /** The keys that have buffered writes, in ascending order. */
@@ -70,12 +72,12 @@ export function partitionKeyOf(options: RangeOptions): Key | undefined {
   return determinesPartition(prefix, { kind: 'key' }) ? prefix : undefined
 }
 
-export function noPartition(): RingKvError {
+export function noPartition(snapshotAdvice: string): RingKvError {
   return new RingKvError(
     'KEY_INVALID',
     'partitionOf is required unless the prefix has a complete {tag}: a scan in a strict ' +
-      "transaction reads one partition, as in tx.scan({ prefix: 'order:{user1}:' }). If the " +
-      "function only reads, pass { consistency: 'snapshot' } to transact",
+      "transaction reads one partition, as in tx.scan({ prefix: 'order:{user1}:' }). " +
+      snapshotAdvice,
   )
 }
 
@@ -177,7 +179,7 @@ class StoredRows {
       throw new RingKvError(
         'TXN_TOO_LARGE',
         `a scan inside a transaction may see at most ${rowsMax} rows; narrow its range or set a limit. ` +
-          "If the function only reads, pass { consistency: 'snapshot' }",
+          this.source.snapshotAdvice,
       )
     }
     const row = this.rows.pop()!

@@ -138,6 +138,8 @@ export class Transaction {
   private readonly reads: TransactionReads
   private readonly calls: TransactionCalls
   private readonly actor: string
+  /** What overrides `consistency: 'snapshot'`; undefined without that option. */
+  private readonly strictCause: string | undefined
   private readonly overlays = new Map<string, Overlay>()
   private readonly writtenKeys = new WrittenKeys()
   private readonly writes: BufferedWrite[] = []
@@ -147,7 +149,14 @@ export class Transaction {
   private readonly missingKeys = new WeakMap<Uint8Array, string>()
 
   /** @internal Created by `RingKvClient.transact`. */
-  constructor(core: ClientCore, reads: TransactionReads, calls: TransactionCalls, actor: string) {
+  constructor(
+    core: ClientCore,
+    reads: TransactionReads,
+    calls: TransactionCalls,
+    actor: string,
+    strictCause?: string,
+  ) {
+    this.strictCause = strictCause
     this.actor = actor
     this.core = core
     this.reads = reads
@@ -377,6 +386,13 @@ export class Transaction {
     return this.reads.readSet.rangeRowsMax
   }
 
+  /** @internal The last sentence of an error that a snapshot transaction would not have. */
+  get snapshotAdvice(): string {
+    return this.strictCause === undefined
+      ? "If the function only reads, pass { consistency: 'snapshot' } to transact"
+      : `This transaction is strict despite { consistency: 'snapshot' }, because ${this.strictCause}`
+  }
+
   /** @internal A snapshot transaction that has written runs again as a strict one, and is none. */
   get isSnapshot(): boolean {
     return this.rangeRowsMax === Infinity && !this.intendsToWrite
@@ -498,12 +514,13 @@ export class Transaction {
 
   private async scanning(options: RangeOptions): Promise<ScannedRange> {
     const key = partitionKeyOf(options)
-    if (key === undefined) throw noPartition()
+    if (key === undefined) throw noPartition(this.snapshotAdvice)
     const keyspace = this.core.keyspaceOf(options)
     return this.reads.scan({ keyspace, key }, options.isFiltered === true, (readPage) =>
       scanInTransaction(key, options, {
         readPage,
         rowsMax: this.rangeRowsMax,
+        snapshotAdvice: this.snapshotAdvice,
         writtenKeys: (range) => this.writtenKeys.inside(keyspace, range),
         get: async (written) => (await this.find({ keyspace, key: written })).entry,
       }),

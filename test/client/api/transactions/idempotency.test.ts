@@ -183,6 +183,32 @@ describe('a transaction with an idempotency key', () => {
     assert.deepEqual([await call(sell, elsewhere), await call(never, elsewhere)], [1n, 1n])
   })
 
+  it('is named, like a lock or a write, as the reason why a report is strict', async () => {
+    const items = await run(kv.defineCollection('items', { prefix: 'item:' }))
+    const reads = [
+      (tx: Transaction) => tx.scan({ prefix: 'item:' }),
+      (tx: Transaction) => items.list({ tx }),
+    ]
+    const report = { consistency: 'snapshot' } as const
+    for (const read of reads) {
+      const write = (tx: Transaction) => read(tx).then(() => tx.increment(sold))
+      for (const [body, options, message] of [
+        [read, { ...report, idempotencyKey }, /strict despite .* the option idempotencyKey$/],
+        [read, { ...report, lock: [sold] }, /strict despite .* the option lock$/],
+        [write, report, /strict despite .* its function writes/],
+        [read, {}, /only reads, pass/],
+      ] as const)
+        await assert.rejects(run(kv.transact<unknown>(body, options)), { message })
+    }
+  })
+
+  it('is required by idempotencyTtlMs', async () => {
+    await assert.rejects(call(never, { idempotencyKey: undefined, idempotencyTtlMs: 5000 }), {
+      ...INVALID,
+      message: /needs an idempotencyKey/,
+    })
+  })
+
   it('checks its options before the function runs', async () => {
     for (const key of ['', null, 7, { key: undefined }])
       await assert.rejects(call(never, { idempotencyKey: key as never }), {
