@@ -298,6 +298,11 @@ function storedNumber(text: string): string {
 function missingKey(members: readonly (readonly [string, string])[], options: RowOptions): Error {
   const named = options.keyColumn === undefined ? [] : keyColumnsOf(options)
   const absent = named.find((name) => fieldAt(members, name) === undefined)
+  const pointer = absent === undefined ? undefined : pointerOf(absent.split('.'))
+  if (pointer !== undefined && fieldAt(members, pointer) !== undefined)
+    return usageError(
+      `${quoted(absent!)} is missing; name a nested field by its JSON Pointer: --key-column ${quoted(pointer)}`,
+    )
   const advice = [
     wrappedRecords(members)?.problem,
     options.keyColumn === undefined

@@ -25,7 +25,8 @@ describe('kvctl load --number-rows with several files', () => {
         writeFileSync(file, `item,cents\n${rows}`)
         return current.kvctl([...command, file, ...flags])
       },
-      pipe: (rows: string) => current.kvctl(command, `item,cents\n${rows}`),
+      pipe: (rows: string, ...flags: string[]) =>
+        current.kvctl([...command, ...flags], `item,cents\n${rows}`),
       async stored() {
         const { rows } = await documents.list()
         return Object.fromEntries(rows.map(({ id, value }) => [id, `${value.cents},${value.item}`]))
@@ -52,6 +53,23 @@ describe('kvctl load --number-rows with several files', () => {
 
     assert.equal((await sales.load('oil,1\nsalt,5\n', '--accept', 'overwrite')).exit.code, 0)
     assert.deepEqual(await sales.stored(), { ...both, 1: '1,oil', 2: '5,salt' })
+  })
+
+  it('stops a dry run where the load would stop, and stores nothing', async () => {
+    const trial = await collection('trial')
+    assert.match((await trial.load('oil,1\n')).stdout, /loaded 1 row in/)
+    for (const input of ['load', 'pipe'] as const) {
+      const { exit, stderr } = await trial[input]('tea,2\n', '--dry-run')
+      assert.equal(exit.code, 2)
+      assert.match(stderr, /"trial:1" holds another value/)
+      assert.match((await trial[input]('oil,1\ntea,2\n', '--dry-run')).stdout, /2 rows are valid/)
+    }
+    for (const flags of [
+      ['--append', 'b'],
+      ['--accept', 'overwrite'],
+    ])
+      assert.match((await trial.load('tea,2\n', '--dry-run', ...flags)).stdout, /1 row is valid/)
+    assert.deepEqual(await trial.stored(), { 1: '1,oil' })
   })
 
   it('repeats a file that was corrected, or with other options, but keeps a later edit', async () => {

@@ -69,7 +69,7 @@ describe('loading real data', () => {
     const load = ['load', file, '--max-errors', '0']
     assert.match((await current.kvctl(load)).stderr, /stored through line 1;/)
     const { exit, stdout, stderr } = await current.kvctl(load)
-    assert.match(stdout, /loaded 1 rows/)
+    assert.match(stdout, /loaded 1 row in/)
     assert.match(stderr, /an earlier run of this load reported as invalid/)
     assert.equal(exit.code, 1)
   })

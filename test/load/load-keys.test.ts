@@ -111,6 +111,15 @@ describe('kvctl load: a key of several columns', () => {
       assert.deepEqual(Object.keys((await load(text, { keyColumn })).documents), ['é:2024#NO#'])
   })
 
+  it('suggests the JSON Pointer for a dotted name, if the row has that field', async () => {
+    const text = '{"Item":{"id":{"S":"a"}}}\n'
+    const hinted = await load(text, { keyColumn: 'Item.id.S' })
+    assert.match(hinted.errors, /--key-column "\/Item\/id\/S"/)
+    const { errors } = await load(text, { keyColumn: 'Item.sku.S' })
+    assert.match(errors, /"Item.sku.S" is missing/)
+    assert.doesNotMatch(errors, /Pointer/)
+  })
+
   it('needs every column, and one that is not empty', async () => {
     await assert.rejects(load('country,n\nNO,1\n', { keyColumn }), /"year" and "Country"/)
     await assert.rejects(load('year,country,Year\n1,2,3\n', { keyColumn }), /given twice/)

@@ -14,10 +14,12 @@ import { valueCell } from '../../../syntax/values.ts'
 
 const ROWS_SHOWN = 5
 
-export function dryRunTarget(output: Output): PutTarget {
+/** @param check another target that stores nothing, and may refuse a row */
+export function dryRunTarget(output: Output, check?: PutTarget): PutTarget {
   let rows = 0
   return {
-    put(key: KeyInput, value: AnyValue, { keyspace, expiry, ttlMs }: PutOptions): Promise<void> {
+    put(key: KeyInput, value: AnyValue, options: PutOptions): Promise<unknown> {
+      const { keyspace, expiry, ttlMs } = options
       // Apply the checks that the client makes before it sends a put.
       checkTexts(value, toKey(key))
       if (ttlMs !== undefined) expiryAfter(ttlMs, systemClock.wallMicros())
@@ -28,7 +30,7 @@ export function dryRunTarget(output: Output): PutTarget {
         if (ttlMs !== undefined) parts.push(`for ${formatSeconds(expiryAfter(ttlMs, 0) / 1e6)}`)
         output.line(parts.join('  '))
       }
-      return Promise.resolve()
+      return check?.put(key, value, options) ?? Promise.resolve()
     },
     resolve: () => Promise.resolve({ outcome: 'aborted' }),
   }

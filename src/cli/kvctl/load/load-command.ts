@@ -18,6 +18,7 @@ import {
 import type { RingKvClient } from '../../../client/index.ts'
 import { READINGS, type Reading } from '../../../load/ambiguity.ts'
 import { QUOTE_MODES } from '../../../load/csv-quotes.ts'
+import { counted } from '../../../syntax/counted.ts'
 import { dryRunTarget } from './dry-run.ts'
 import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from '../../../load/input.ts'
 import { LoadCheckpoint } from '../../../load/load-checkpoint.ts'
@@ -231,7 +232,15 @@ async function load(
     valueBytesMax: async () => (kv && (await valueLimitOf(session))) ?? REQUEST_BYTES_MAX,
   }
   const numbered = kv && (await numberedRows(kv, options, skip, common))
-  const loader = new Loader(numbered ?? kv ?? dryRunTarget(output), skip, {
+  // A dry run contacts the cluster only for a collection.
+  const compared =
+    kv === undefined && target !== undefined && protectsRows(options)
+      ? await numberedRows(await session.kv(), options, skip, common)
+      : undefined
+  // A file has been compared by now.
+  const unread =
+    (file === undefined || isPipe) && compared?.mayCollide ? compared.dryRun : undefined
+  const loader = new Loader(numbered ?? kv ?? dryRunTarget(output, unread), skip, {
     ...common,
     errorsMax,
     hasUniqueKeys:
@@ -276,6 +285,10 @@ async function load(
   }
 }
 
+function protectsRows({ numberRows, accept }: LoadFlags): boolean {
+  return numberRows === true && accept?.includes('overwrite') !== true
+}
+
 /**
  * The target that protects the rows of other files, if the load needs one. A file is compared with
  * them to its end first, so that a refused load leaves none of its rows under free numbers.
@@ -286,8 +299,7 @@ async function numberedRows(
   skip: number,
   common: Pick<LoaderOptions, 'inFlight' | 'now' | 'valueBytesMax'>,
 ): Promise<NumberedRows | undefined> {
-  if (options.numberRows !== true || options.accept?.includes('overwrite') === true)
-    return undefined
+  if (!protectsRows(options)) return undefined
   const file = options.isPipe === true ? undefined : options.file
   const author =
     file === undefined || options.actor !== undefined ? undefined : await authorOfFile(file)
@@ -382,11 +394,13 @@ function report(
       perSecond: rate,
     })
   } else if (isDryRun)
-    output.line(`${formatCount(rows)} rows are valid; dry run: nothing was stored`)
+    output.line(
+      `${counted(rows, 'row')} ${rows === 1 ? 'is' : 'are'} valid; dry run: nothing was stored`,
+    )
   else {
     const time =
       elapsedMs < 10_000 ? `${(elapsedMs / 1000).toFixed(1)}s` : formatSeconds(elapsedMs / 1000)
-    output.line(`loaded ${formatCount(rows)} rows in ${time} (${formatCount(rate)}/s)`)
+    output.line(`loaded ${counted(rows, 'row')} in ${time} (${formatCount(rate)}/s)`)
   }
   if (seen.repeats > 0) {
     const rows = `${seen.isComplete ? '' : 'at least '}${formatCount(seen.repeats)} ${seen.repeats === 1 ? 'row' : 'rows'}`
