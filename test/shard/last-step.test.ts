@@ -84,6 +84,15 @@ describe('a last step', () => {
     assert.equal(kindOf(shard.one(sale(1))), 'rejected', 'the abort is recorded')
   })
 
+  it('reports the expiry of what it has built on only if it has not committed', () => {
+    const shard = new TestShard()
+    const expiry = timestamp(shard.now + 10 * SECOND)
+    shard.one(write(operationId(100), put('stock', int(10), { expiry })))
+    const [committed, aborted] = shard.run(sale(1), sale(2, { abortRecord: CONFLICT }))
+    assert.partialDeepStrictEqual(committed, { response: { isFinished: true, leastExpiry: 0 } })
+    assert.partialDeepStrictEqual(aborted, { response: { isFinished: true, leastExpiry: expiry } })
+  })
+
   it('commits only while its conditions have the planned result', () => {
     const shard = stocked(2)
     const soldOut = (sequence: number) =>

@@ -108,8 +108,11 @@ export class ModelShard {
     this.row = { kind: 'prepared', expiry, vote }
     if (last === undefined) return vote
     if (last.leastExpiry !== 0 && clock >= last.leastExpiry) return this.reject(expiry, EXPIRED)
-    if (last.abortRecord === undefined) this.commit(vote.prepareTimestamp)
-    else this.reject(expiry, last.abortRecord)
+    if (last.abortRecord === undefined) {
+      this.commit(vote.prepareTimestamp)
+      return { ...vote, leastExpiry: timestamp(0), isFinished: true }
+    }
+    this.reject(expiry, last.abortRecord)
     return { ...vote, isFinished: true }
   }
 

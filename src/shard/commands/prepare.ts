@@ -8,6 +8,7 @@
  * applies the outcome at once.
  */
 import { assert } from '../../base/assert.ts'
+import { timestamp } from '../../base/ids.ts'
 import { voteOf } from '../../txn/participant.ts'
 import { withCoordinator, withFacts, type PrepareRecord, type Vote } from '../../txn/types.ts'
 import { EXPIRED_REJECTION, isFinalRejection } from '../../txn/votes.ts'
@@ -196,7 +197,8 @@ function* finish(
   const vote: Vote = {
     kind: 'prepared',
     prepareTimestamp: at,
-    leastExpiry: work.leastExpiry,
+    // The coordinator would abort the others at an expiry, but this commit is final.
+    leastExpiry: abortRecord === undefined ? timestamp(0) : work.leastExpiry,
     participants,
     succeeded,
     plan,

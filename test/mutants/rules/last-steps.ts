@@ -82,6 +82,14 @@ export const LAST_STEPS: MutantGroup = {
       caughtBy: SHARD,
     },
     {
+      name: 'committed-last-step-reports-expiry',
+      rule: 'the vote of a committed last step cannot abort the other participants',
+      where: PREPARE,
+      find: 'abortRecord === undefined ? timestamp(0) : work.leastExpiry',
+      put: 'work.leastExpiry',
+      caughtBy: SHARD,
+    },
+    {
       name: 'last-step-forgotten-early',
       rule: 'the record of a last step stays until all participants have applied the commit',
       where: PREPARE,
