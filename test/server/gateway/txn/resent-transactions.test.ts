@@ -4,7 +4,10 @@
  * sent-twice.test.ts.
  */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
+import { createKeyspace, dropKeyspace } from '../../../../src/server/services/admin/keyspaces.ts'
+import { TransactionRunner } from '../../../../src/server/gateway/shared/transaction-runner.ts'
 import type { RigClient } from '../../../cluster/rig/rig-client.ts'
 import { keysOfShards, RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 
@@ -106,6 +109,32 @@ describe('the response to a resent transaction', () => {
       }
     })
   }
+
+  it('is a success without results if its keyspace is dropped while it is resolved', async () => {
+    const { node } = cluster.node(1)
+    const keyspace = 'brief'
+    await waitFor(createKeyspace(node, new wire.CreateKeyspaceRequest({ name: keyspace })))
+    const then = []
+    for (const key of 'abcdefgh'.split('').map((name) => Buffer.from(name))) {
+      const put = { keyspace, key, value: { int: 1n } }
+      await waitFor(client.ask({ put: { ...put, header: client.header() } }))
+      const { context } = (await waitFor(client.ask({ get: { keyspace, key } }))).get!.row!
+      then.push({ put: { ...put, context: context! } })
+    }
+    const header = client.header()
+    const first = await waitFor(client.ask({ transact: { header, then } }))
+    const recover = sinon.stub(TransactionRunner.prototype, 'recover')
+    recover.callsFake(async function (this: TransactionRunner, ...args) {
+      recover.restore()
+      const outcome = await this.recover(...args)
+      await dropKeyspace(node, new wire.DropKeyspaceRequest({ name: keyspace }))
+      return outcome
+    })
+    const resent = { header: { ...header, resent: true }, then }
+    const { transact } = await waitFor(client.ask({ transact: resent }))
+    const { timestamp } = first.transact!
+    assert.partialDeepStrictEqual(transact, { succeeded: true, resultsForgotten: true, timestamp })
+  })
 
   /** The per-operation results of both responses. */
   async function twice(
