@@ -127,6 +127,17 @@ describe('a last step', () => {
     const reply = stocked(10).one(lastStep(operationId(1), writes, { abortRecord: CONFLICT }))
     assert.partialDeepStrictEqual(reply, { response: { rejection: { conflicts: [STOCK] } } })
   })
+
+  it('after a final rejection elsewhere, has no conflicts once its conditions have changed', () => {
+    const writes = [put('stock', 'x', { ifAbsent: true })]
+    const step = lastStep(operationId(1), writes, { abortRecord: CONFLICT, compares: [IN_STOCK] })
+    const own = { rejection: { conflicts: [STOCK] } }
+    assert.partialDeepStrictEqual(stocked(1).one(step), { response: own })
+    const shard = stocked(0)
+    assert.partialDeepStrictEqual(shard.one(step), { response: { isFinished: true } })
+    assert.partialDeepStrictEqual(shard.one(step), { response: { rejection: CONFLICT } })
+    assert.equal(shard.value('stock'), '0')
+  })
 })
 
 describe('one branch of a transaction, on one shard', () => {

@@ -137,7 +137,9 @@ function* applyPrepare(context: EntryContext, command: Prepare): Steps<CommandRe
     (last?.compares.length ? yield* checkBranch(work, last, command.succeeded) : undefined) ??
     (yield* work.run(command.writes))
   context.keepsWholeConflicts = false
-  if (stop !== undefined) return voteNo(context, command, stop)
+  // The rejection elsewhere stands, but this shard's writes no longer say anything about it.
+  const skipsWrites = stop === OTHER_BRANCH && last?.abortRecord !== undefined
+  if (stop !== undefined && !skipsWrites) return voteNo(context, command, stop)
   if (last !== undefined) return yield* finish(context, command, last, work)
   const prepareRecord: PrepareRecord = {
     id: command.id,
@@ -181,7 +183,7 @@ function* checkBranch(
   return (yield* work.evaluateConditions(compares)) === succeeded ? undefined : OTHER_BRANCH
 }
 
-/** Ends a last step whose own part has been evaluated without a rejection. */
+/** Ends a last step that has no rejection of its own. */
 function* finish(
   context: EntryContext,
   command: Prepare,

@@ -170,6 +170,22 @@ export const LAST_STEPS: MutantGroup = {
       caughtBy: GATEWAY,
     },
     {
+      name: 'aborting-last-step-without-conditions',
+      rule: 'a last step reports its own conflicts only while the conditions have their result',
+      where: LAST_PREPARE,
+      find: 'holds === true ? byResult :',
+      put: 'holds === true ? { ...byResult, last: { ...step, compares: [] } } :',
+      caughtBy: GATEWAY,
+    },
+    {
+      name: 'changed-conditions-hide-refusal',
+      rule: 'a confirmed final rejection stands although the conditions change afterwards',
+      where: PREPARE,
+      find: ' && !skipsWrites',
+      put: '',
+      caughtBy: SHARD,
+    },
+    {
       name: 'last-step-waits-for-older-lock',
       rule: 'a last step follows wait-die, because it holds locks elsewhere',
       where: 'src/server/store/replica/txn/lock-waiters.ts',

@@ -7,6 +7,7 @@
  * So the gateway looks for a later moment at which both hold. It reads the conditions, and then
  * confirms that the rejected keys have not changed since their rejection. The other shards still
  * hold their locks. If that fails, the last step validates the conditions by their versions.
+ * Otherwise it checks their result once more, since only then are its own conflicts real.
  */
 import { timestamp, type KeyRef, type Timestamp } from '../../../base/ids.ts'
 import { evaluateCompare } from '../../../shard/evaluation/compare.ts'
@@ -33,12 +34,11 @@ export function lastPrepareOf(
   step: LastStep,
   rejections: FinalRejections,
 ): Prepare | Promise<Prepare> {
-  if (step.abortRecord === undefined || compares.length === 0)
-    return { ...prepare, reads, last: { ...step, compares } }
-  const last = { ...step, compares: [] }
+  const byResult = { ...prepare, reads, last: { ...step, compares } }
+  if (step.abortRecord === undefined || compares.length === 0) return byResult
   return holdsWithRejections(call, plan, compares, rejections)
     .catch(returnError)
-    .then((holds) => ({ ...prepare, reads: holds === true ? reads : prepare.reads, last }))
+    .then((holds) => (holds === true ? byResult : { ...prepare, last: { ...step, compares: [] } }))
 }
 
 /** @throws RingKvError RETRY if a rejected key has changed, or the error of a read */

@@ -102,8 +102,9 @@ describe('a last step with conditions, after a final rejection of `b`', () => {
       rejections as never,
     )
     const { reads, last } = await cluster.waitFor(Promise.resolve(built))
-    assert.deepEqual(last, { ...step, compares: [] })
-    return reads.length === 0
+    const isTrusted = reads.length === 0
+    assert.deepEqual(last, { ...step, compares: isTrusted ? order.compares : [] })
+    return isTrusted
   }
 
   it('validates their versions, unless they hold at a moment when the rejection does', async () => {
