@@ -182,6 +182,23 @@ describe('the reads of scans', () => {
     assert.equal(gateway().requests.gateway.context.walks.size, 0)
   })
 
+  it('that read all keys give up their turn after an exception in a callback', async () => {
+    sinon.stub(KeyIndex.prototype, 'serves').returns(false)
+    const failed = sinon.stub(Ticket.prototype, 'failed')
+    const { router, gateway: handler } = gateway().requests
+    const read = router.read.bind(router)
+    const bug = sinon.stub().throws(new Error('a bug'))
+    sinon.stub(router, 'read').callsFake((token, request, deadlineMs, done, options) => {
+      const isWalk = 'mayWalk' in request && request.mayWalk
+      read(token, request, deadlineMs, isWalk ? bug : done, options)
+    })
+    scan({ limit: 10 })
+    await data.cluster.time.until(() => failed.called, 'the exception')
+    assert.equal(handler.context.walks.size, 0)
+    await data.cluster.time.pass(500)
+    for (const ticket of new Set<Ticket>(failed.thisValues)) ticket.release()
+  })
+
   it('that read all keys take turns by connection', async () => {
     sinon.stub(KeyIndex.prototype, 'serves').returns(false)
     const order: string[] = []

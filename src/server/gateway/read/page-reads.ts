@@ -124,6 +124,10 @@ export class PageReads {
     this.hasWalked = true
     this.timeoutAdvice = NO_INDEX
     this.memory.dropEstimate()
+    call.onFailed = () => {
+      this.isFinished = true
+      turn.end()
+    }
     const running = call.whenAdmitted((done) => turn.wait(call.peer, time, done), run)
     return running.finally(() => turn.end())
   }
