@@ -41,18 +41,20 @@ export interface RedoRules extends KeyRules {
 export interface Settings extends Pick<RedoRules, 'policy' | 'fields'> {
   /** The rules of the edits and of their collection. */
   readonly declared: readonly PathRule[]
-  /** Those, and one for each counter. */
+  /** One for each counter, and then those. */
   readonly paths: readonly PathRule[]
 }
 
 export function settingsOf(state: KeyState, { stored, policy, fields }: RedoRules): Settings {
   const { onConflict = policy, merge } = optionsOf(state)
   const declared = pathsOf(merge, stored)
+  // The rule `atomic` makes a commit conflict, but an increment still means the same in a redo.
+  const deciding = declared.filter(({ kind }) => kind !== 'atomic')
   // The name `*` would make counters of other members too.
-  const counters = countersOf(state, declared).map(({ path }): PathRule => {
+  const counters = countersOf(state, deciding).map(({ path }): PathRule => {
     return { path, kind: path.includes('*') ? 'atomic' : 'counter', name: '' }
   })
-  return { policy: onConflict, fields, declared, paths: [...declared, ...counters] }
+  return { policy: onConflict, fields, declared, paths: [...counters, ...declared] }
 }
 
 /** Why the session cannot combine its edits with the stored value without a guess. */
