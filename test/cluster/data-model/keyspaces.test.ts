@@ -82,6 +82,32 @@ describe('a keyspace', () => {
     cluster.assertHealthy()
   })
 
+  it('accepts a batch immediately through a node that does not know it yet', async () => {
+    const cluster = await RigCluster.started({ nodes: 4, seed: 3 })
+    cluster.network.tap = ({ kind, to }) => (kind === 'map-update' && to === 4 ? 'hold' : 'pass')
+    await create(cluster, 1, 'users')
+    const client = cluster.client(4)
+    const puts = ['default', 'users', 'misspelled'].map((keyspace) => {
+      return {
+        header: client.header(),
+        keyspace,
+        key: Buffer.from('k'),
+        value: { string: 'v' },
+      }
+    })
+    const response = client.ask({ batchPut: { puts } })
+    await cluster.time.pass(100)
+    assert.equal(cluster.node(4).node.cluster.view.keyspaceNamed('users'), undefined)
+    cluster.network.tap = () => 'pass'
+    cluster.network.release(() => true)
+    const { results } = (await cluster.waitFor(response)).batchPut!
+    assert.deepEqual(
+      results!.map(({ written }) => Boolean(written)),
+      [true, true, false],
+    )
+    cluster.assertHealthy()
+  })
+
   it('is created idempotently if the rules are the same', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 4 })
     const rules = { quotaBytes: 1000, retentionMs: 120_000 }
