@@ -1,8 +1,8 @@
 /** The functions of the guides' recipes, on a simulated cluster with other writers and faults. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { stripTypeScriptTypes } from 'node:module'
 import { join } from 'node:path'
+import { transformSync } from 'esbuild'
 import type { WatchChange } from '../../src/client/index.ts'
 import { keysFrom, OrderedData } from '../cluster/rig/ordered-data.ts'
 import { PROJECT } from './command-lines.ts'
@@ -12,7 +12,7 @@ const STEPS = 40
 async function functionOf(page: string, name: string) {
   const markdown = readFileSync(join(PROJECT, 'docs/guide', page), 'utf8')
   const [source] = new RegExp(`^async function\\*? ${name}\\([^]*?^}$`, 'm').exec(markdown)!
-  const code = `export default ${stripTypeScriptTypes(source)}`
+  const code = `export default ${transformSync(source, { loader: 'ts' }).code}`
   return (await import(`data:text/javascript,${encodeURIComponent(code)}`)).default
 }
 
