@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { RELEASE } from '../../../src/base/release.ts'
+import { RESERVATION_WAIT_MS } from '../../../src/base/reservation-limits.ts'
 import type { Client } from '../../../src/client/api/client.ts'
+import type { Transaction } from '../../../src/client/index.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
+import { ContendedKeys } from '../../../src/server/gateway/shared/contended-keys.ts'
 import { TransactionRunner } from '../../../src/server/gateway/shared/transaction-runner.ts'
 import { BEFORE } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
@@ -163,6 +166,85 @@ describe('sales with a contended key', () => {
     assert.deepEqual([await valueOf(total), await valueOf(day)], [sold + 15, sold + 15])
     const waits = cluster.running.reduce((sum, { node }) => sum + node.stats.meters.lockWaits, 0)
     assert(waits > sold / 2, `${waits} waits in ${sold} sales`)
+  })
+
+  /** Fixes the heat of the contended keys on all gateways. */
+  function heat(heats: Record<string, number>): void {
+    sinon.stub(ContendedKeys.prototype, 'isEmpty').get(() => false)
+    sinon.stub(ContendedKeys.prototype, 'use').callsFake(({ key }) => heats[key] ?? 0)
+  }
+
+  for (const [path, dayHeat] of [
+    ['a last step', 1],
+    ['parallel prepares', 9],
+  ] as const) {
+    it(`that take turns before ${path} wait for the holder of either key`, async () => {
+      await start()
+      heat({ [total]: 9, [day]: dayHeat })
+      for (const key of [total, day]) {
+        for (const holdMs of [30, 1500]) {
+          let sale: Promise<string> | undefined
+          const holder = kv.transact(
+            async (tx) => {
+              sale ??= send(1, { then: [put(other), add(total), add(day)] })
+              await pass(holdMs)
+              tx.put(key, 0n)
+            },
+            { lock: [key] },
+          )
+          await cluster.waitFor(holder)
+          assert.deepEqual([await cluster.waitFor(sale!), await valueOf(key)], ['OK', 1])
+        }
+      }
+    })
+  }
+
+  it('that take turns do not deadlock with a holder that needs turns itself', async () => {
+    await start()
+    const third = [...keysOfShards(cluster).values()][3]!
+    const hot = [total, day, third]
+    heat(Object.fromEntries(hot.map((key) => [key, 9])))
+    const addAll = (tx: Transaction) => hot.forEach((key) => tx.increment(key, 1n))
+    const rivals = [
+      () => send(1, { then: hot.map((key) => add(key)) }),
+      () => kv.transact(addAll, { lock: hot }).then(() => 'OK'),
+    ]
+    for (const held of hot) {
+      for (const startRival of rivals) {
+        const startMs = cluster.time.nowMs
+        let rival: Promise<string> | undefined
+        const holder = kv.transact(
+          async (tx) => {
+            rival ??= startRival()
+            await pass(30)
+            addAll(tx)
+          },
+          { lock: [held] },
+        )
+        await cluster.waitFor(holder)
+        assert.equal(await cluster.waitFor(rival!), 'OK')
+        assert(cluster.time.nowMs - startMs < RESERVATION_WAIT_MS, `${held} was held for long`)
+      }
+    }
+    for (const key of hot) assert.equal(await valueOf(key), 12)
+  })
+
+  it('that take turns commit without a retry while one of the keys is rewritten', async () => {
+    await start()
+    const { sold, results } = await rush(
+      () => ({ then: [order(), add(total), add(day)] }),
+      async () => {
+        for (const key of [total, day, total]) {
+          await kv.transact(async (tx) => {
+            const count = await tx.getInt(key)
+            await pass(10)
+            tx.put(key, count! + 1n)
+          })
+        }
+      },
+    )
+    assert.deepEqual(results, ['OK'])
+    assert.deepEqual([await valueOf(total), await valueOf(day)], [sold + 2, sold + 1])
   })
 
   it('let reads and rewrites of the key finish, and wait for them', async () => {

@@ -7,6 +7,7 @@ const RESERVATIONS = 'src/server/store/replica/txn/shard-reservations.ts'
 const ORDER = 'src/server/gateway/txn/commit-order.ts'
 const LAST_PREPARE = 'src/server/gateway/txn/last-prepare.ts'
 const TWO_PHASE = 'src/server/gateway/txn/two-phase-commit.ts'
+const TURNS = 'src/server/gateway/txn/commit-reservations.ts'
 const EXPLORER = { tests: ['test/txn/commit-explorer.test.ts'] }
 const SHARD = { tests: ['test/shard/last-step.test.ts'] }
 const LEADER = { tests: ['test/server/store/replica/txn/last-steps.test.ts'] }
@@ -245,8 +246,32 @@ export const LAST_STEPS: MutantGroup = {
       name: 'no-commit-turns',
       rule: 'transactions take turns on the contended keys of several shards',
       where: TWO_PHASE,
-      find: 'await takeTurns(call, order.turns)',
+      find: 'await takeTurns(call, order.turns, plan.operations.filter(isWrite))',
       put: 'await Promise.resolve()',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'turn-holder-meets-reservation',
+      rule: 'a one-shot transaction reserves the keys of its commit turns',
+      where: TURNS,
+      find: '[...shared, ...turns]',
+      put: 'turns',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'turns-before-keys',
+      rule: 'commit turns are taken after all other reservations',
+      where: TURNS,
+      find: '[others, turns].flatMap',
+      put: '[turns, others].flatMap',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'commit-reserves-out-of-order',
+      rule: 'an interactive commit, which may hold later keys, waits only for turns',
+      where: TURNS,
+      find: 'isOneShot && ',
+      put: '',
       caughtBy: CLUSTER,
     },
     {

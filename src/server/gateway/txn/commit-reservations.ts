@@ -3,12 +3,12 @@
  * here, the transaction still runs, because only its commit can give it a final outcome.
  */
 import { hasCode } from '../../../base/errors.ts'
-import { timestamp, type Token } from '../../../base/ids.ts'
+import { timestamp, type KeyRef, type Token } from '../../../base/ids.ts'
 import { RESERVED_KEYS_MAX } from '../../../base/reservation-limits.ts'
 import type { ReservedKey } from '../../../shard/messages/request.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { returnError, ShardCaller } from '../shared/shard-caller.ts'
-import { isSingleShard } from '../shared/shard-fragments.ts'
+import { isSingleShard, qualifiedKey } from '../shared/shard-fragments.ts'
 import { acquireKeys, keysByShard, waitLeftMs, type ShardKeys } from './key-acquisition.ts'
 import type { TransactionCall } from './transaction-call.ts'
 
@@ -46,10 +46,36 @@ export async function reserveForCommit(
   }
 }
 
-/** A transaction that is too large to reserve may still be able to run. */
+/**
+ * Takes commit turns, which end with the commit or the abort that each of their shards gets.
+ *
+ * A prepare cannot wait for a reservation, so a one-shot transaction first reserves those of the
+ * keys that it writes, shared with other writers. An interactive one may hold later keys, and would
+ * break the ring order. It reserves its keys when it is retried.
+ */
+export async function takeTurns(
+  call: TransactionCall,
+  turns: readonly ReservedKey[],
+  writes: readonly KeyRef[],
+): Promise<void> {
+  const isOneShot = Boolean(call.client.request.transact)
+  const names = new Set(writes.map(({ keyspace, key }) => qualifiedKey(keyspace, key)))
+  const shared = turns
+    .filter(({ keyspace, key }) => isOneShot && names.has(qualifiedKey(keyspace, key)))
+    .map(({ keyspace, key }): ReservedKey => ({ keyspace, key, mode: 'write', withRow: false }))
+  const { hasWaited } = await reserveForCommit(call, [...shared, ...turns])
+  if (hasWaited) call.context.contended.mark(turns)
+}
+
+/**
+ * Commit turns come after all other keys, so that their holders wait only for later turns. A
+ * transaction that is too large to reserve may still be able to run.
+ */
 function shardsOf(context: GatewayContext, keys: readonly ReservedKey[]): readonly ShardKeys[] {
   try {
-    return keysByShard(context, keys.slice(0, RESERVED_KEYS_MAX))
+    const others = keys.filter(({ isCommitTurn }) => !isCommitTurn)
+    const turns = keys.filter(({ isCommitTurn }) => isCommitTurn)
+    return [others, turns].flatMap((each) => keysByShard(context, each.slice(0, RESERVED_KEYS_MAX)))
   } catch (error) {
     if (hasCode(error, 'TXN_TOO_LARGE')) return []
     throw error
