@@ -3,6 +3,7 @@
  * reassembles the rows.
  */
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
+import { addTo } from '../../../base/maps.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
 import type { PointRead } from '../codec/read-codec.ts'
 import type { ReadRow, ValidInterval } from '../../../shard/messages/request.ts'
@@ -36,7 +37,10 @@ export async function readKeys(call: ShardCaller, read: PointRead): Promise<KeyR
     const keys = positions.map((position) => read.keys[position]!)
     const span = positions.map((position) => tokens[position]!)
     const reply = await call.readSpan(span, { ...read, keys })
-    if (reply === undefined) return readShards(positions)
+    if (reply === undefined) {
+      await readShards(positions)
+      return
+    }
     bytes += rowsBytes(reply.rows)
     if (bytes > RESPONSE_BYTES_MAX) throw responseTooLarge(bytes, oversizedKey(reply.rows))
     positions.forEach((position, i) => {
@@ -46,11 +50,15 @@ export async function readKeys(call: ShardCaller, read: PointRead): Promise<KeyR
     if (reply.readAt > readAt) readAt = reply.readAt
     if (reply.valid !== undefined) valid = intersection(reply.valid, valid ?? reply.valid)
   }
-  const readShards = async (positions: readonly number[]): Promise<void> => {
-    const byShard = Map.groupBy(positions, (position) => context.shards.slotOf(tokens[position]!))
-    await Promise.all([...byShard.values()].map(readShard))
+  const readShards = (positions: readonly number[]): Promise<unknown> => {
+    const byShard = new Map<number, number[]>()
+    for (const position of positions)
+      addTo(byShard, context.shards.slotOf(tokens[position]!), position)
+    return byShard.size === 1
+      ? readShard(positions)
+      : Promise.all([...byShard.values()].map(readShard))
   }
-  await readShards([...tokens.keys()])
+  await readShards(tokens.map((_, position) => position))
   return { rows, readAt, rowsReadAt, valid }
 }
 

@@ -15,7 +15,7 @@ import type { KeyRef } from '../../../base/ids.ts'
 import type { Compare } from '../../../shard/messages/command.ts'
 import type { ReservedKey } from '../../../shard/messages/request.ts'
 import type { ReadCheck } from '../../../txn/types.ts'
-import { qualifiedKey } from '../shared/shard-fragments.ts'
+import { qualifiedKey, type ShardFragment } from '../shared/shard-fragments.ts'
 import type { ContendedKeys } from '../shared/contended-keys.ts'
 import type { MultiShardPlan } from './transaction-plan.ts'
 
@@ -49,6 +49,7 @@ export function commitOrderOf(
   { fragments, operations }: Pick<MultiShardPlan, 'fragments' | 'operations'>,
   conditions: readonly Compare[],
 ): CommitOrder | undefined {
+  if (conditions.length === 0 && fragments.every(readsWhatItWrites)) return undefined
   const candidates = fragments.flatMap(({ reads: all, writes }, index): Candidate[] => {
     const compares =
       conditions.length > 0 && without(conditions, all).length === 0 ? conditions : []
@@ -68,6 +69,13 @@ export function commitOrderOf(
   if (second === undefined) return { last: hottest, turns: [] }
   const last = hottest.heat > DOMINANT_HEAT * second.heat ? hottest : undefined
   return { last, turns: candidates.flatMap((each) => turnsOf(each.keys, each === last)) }
+}
+
+/** The usual small transaction, recognized without building sets. It may miss other orders. */
+function readsWhatItWrites({ reads, writes }: ShardFragment): boolean {
+  return writes.every(
+    ({ keyspace, key }, i) => reads[i]?.key === key && reads[i].keyspace === keyspace,
+  )
 }
 
 /** Those for whom a key goes last share its turn. It keeps them from meeting the others' locks. */
