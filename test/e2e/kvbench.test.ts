@@ -83,7 +83,7 @@ describe('kvbench against a cluster', () => {
     assert.deepEqual((await kvbench('sale --keys 1 --in-flight 4')).errors, {})
     const kv = await cluster.connect()
     assert.ok((await kv.getInt('bench:total'))! >= 4n)
-    assert.equal((await kv.getBytes('bench:order:0'))?.length, 256)
+    assert.equal(((await kv.get('bench:order:0'))!.value as Uint8Array).length, 256)
   })
 
   it('keeps the sum of the accounts in transfers', async () => {
