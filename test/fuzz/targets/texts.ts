@@ -7,6 +7,7 @@ import { LoadCheckpoint } from '../../../src/load/load-checkpoint.ts'
 import { parseLoadLine } from '../../../src/load/json-records.ts'
 import { parseScript } from '../../../src/cli/kvctl/keys/txn-parser.ts'
 import { decodeOrderedKey, OfflineSession } from '../../../src/client/index.ts'
+import { decodeResult, encodeResult } from '../../../src/client/wire/stored-result.ts'
 import { resolveConfig, settingsOfFile } from '../../../src/config/load.ts'
 import { readHostState } from '../../../src/deploy/plan/host-state.ts'
 import { readTopology } from '../../../src/deploy/topology/read.ts'
@@ -61,6 +62,8 @@ const LINES = [
   '{"key":7,"value":{"json":{"a":[1.5,null,{"__proto__":"\\u00e9"}]}},"ttl":{"int":"60"}}',
 ]
 
+const RESULTS = [undefined, { total: 5n, seats: [1, -0] }, [new Date(5), Buffer.of(1), null, 'é']]
+
 const SCRIPTS = [
   'put a 1 --int\nincr a 5\nget a',
   'if a exists\ndel b\nelse\nput b "x y"',
@@ -111,6 +114,13 @@ const PACKET = { ca: 'the CA', certificate: 'a certificate', key: 'a key' }
 
 export const TEXT_TARGETS: readonly Target[] = [
   text('a join token', 'text', [encodeToken(SECRET)], decodeToken, [decodeToken]),
+  {
+    name: 'the result under an idempotency key',
+    covers: [decodeResult],
+    form: 'text',
+    sample: (random) => Buffer.from(encodeResult(oneOf(random, RESULTS))),
+    decode: (text) => decodeResult(text.toString()),
+  },
   {
     name: 'an encrypted packet',
     covers: [decodePacket],
