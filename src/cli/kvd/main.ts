@@ -9,6 +9,7 @@ import { settingsOfDirectory } from '../../config/own-certificate.ts'
 import { printedConfig, printedConfigJson } from '../../config/print.ts'
 import { shardsOfEqualMembers } from '../../server/control/cluster-bootstrap.ts'
 import { StartCancelled } from '../../server/control/membership/join.ts'
+import { tuneCompilers } from '../../server/process/compiler-tuning.ts'
 import { fitToHeap, startHeapTuning } from '../../server/process/heap-tuning.ts'
 import { FORMATS } from '../../server/process/formats.ts'
 import { withPriority } from '../../server/process/log-format.ts'
@@ -118,6 +119,7 @@ async function serve(config: Config): Promise<void> {
   if (caution !== undefined) log('warn', caution)
   const warning = memoryWarning(config)
   if (warning !== undefined) log('warn', warning)
+  tuneCompilers()
   startHeapTuning(config.memory)
   const cancelled = new AbortController()
   const running = startNode(fitToHeap(config, log), processLog, fatal, cancelled.signal)
