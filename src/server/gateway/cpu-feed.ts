@@ -4,7 +4,7 @@ import { wire } from '../../net/wire/protobuf.ts'
 import {
   hasCpuRoom,
   isBusy,
-  isSaturated,
+  isShortOfCpu,
   type CpuLoad,
 } from '../../placement/scheduler/cpu-load.ts'
 
@@ -37,7 +37,8 @@ export class CpuFeed {
    * @param hopMs the round trip to the farthest node with which it shares a shard
    */
   everySecond(load: CpuLoad | undefined, hopMs: number): void {
-    this.saturatedSeconds = isSaturated(load) ? this.saturatedSeconds + 1 : 0
+    // A leader that uses up its quota is throttled, even if its event loop still waits for events.
+    this.saturatedSeconds = isShortOfCpu(load) ? this.saturatedSeconds + 1 : 0
     const state = this.stateOf(load, hopMs)
     if (state === this.state) return
     this.state = state

@@ -16,12 +16,16 @@ function pushed(...periods: [seconds: number, load?: CpuLoad, hopMs?: number][])
 }
 
 describe('the CPU state of a node', () => {
-  it('is saturated only if its event loop stays so', () => {
+  it('is saturated only if it stays short of CPU', () => {
     assert.equal(
       pushed([9, IDLE], [3, FULL], [3, IDLE], [6, FULL]),
       'SPARE BUSY SPARE BUSY SATURATED',
     )
-    assert.equal(pushed([60, { ...FULL, quota: 0.2, eventLoop: 0.5 }]), 'BUSY')
+  })
+
+  it('is saturated if it uses up its quota, although its event loop has idle time', () => {
+    assert.equal(pushed([60, { ...FULL, quota: 0.2, eventLoop: 0.8 }]), 'BUSY SATURATED')
+    assert.equal(pushed([60, { busy: 0.8, spare: 0.2, quota: 0.2, eventLoop: 0.7 }]), 'BUSY')
   })
 
   it('is unavailable without a load, or if others use its cores', () => {
