@@ -6,6 +6,8 @@ import { join } from 'node:path'
 const ROOT = '/sys/fs/cgroup'
 /** Short, so that a throttled process never pauses for long. */
 const CPU_PERIOD_MS = 10
+/** The kernel accepts no smaller quota. */
+const QUOTA_MS_MIN = 1
 const REMOVE_ATTEMPTS = 50
 const REMOVE_PAUSE_MS = 100
 const IS_FIRST_VERSION = existsSync(join(ROOT, 'cpu'))
@@ -53,7 +55,7 @@ export class Cgroup {
 
   /** @param share a fraction of one core, in each period */
   static limitCpu(pid: number, share: number): Cgroup {
-    const period = CPU_PERIOD_MS * 1000
+    const period = Math.ceil(Math.max(CPU_PERIOD_MS, QUOTA_MS_MIN / share) * 1000)
     const quota = Math.round(share * period)
     const files: Record<string, string> = IS_FIRST_VERSION
       ? { 'cpu.cfs_period_us': `${period}`, 'cpu.cfs_quota_us': `${quota}` }

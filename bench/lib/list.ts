@@ -39,6 +39,7 @@ export const FOLDERS = {
   scaling: {
     question: 'What do more nodes and shards gain, and what do they cost?',
     benchmarks: {
+      capacity: [60, 'rates of puts and transfers on 3, 4, 6 and 12 nodes with equal CPU time'],
       participants: [
         2,
         'memory and elections during a transaction on 1,024 shards, also if its gateway dies',
@@ -46,7 +47,10 @@ export const FOLDERS = {
       peers: [2, 'sockets and memory of a node for each of 999 idle peers, on the real transport'],
       placement: [1, 'cost and quality of planning for 1,000 nodes and 100,000 shards'],
       scale: [20, 'packets and outages of 1,000 real nodes that fail, return and grow, simulated'],
-      'scale-model': [30, 'puts and transfers on 3 to 193 nodes: by CPU time, and simulated'],
+      'scale-check': [
+        15,
+        'whether puts and transfers gain from each size up to 193 nodes, simulated',
+      ],
     },
   },
   overload: {

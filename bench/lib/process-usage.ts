@@ -15,11 +15,6 @@ export function cpuSeconds(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
 }
 
-/** The cumulative CPU time of a process's main thread, in seconds. */
-export function eventLoopSeconds(pid: number): number {
-  return Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e9
-}
-
 /** As `cpuSeconds`, but finer than a clock tick. It omits the threads that have exited. */
 export function threadSeconds(pid: number): number {
   return scheduledSeconds(pid, 0)

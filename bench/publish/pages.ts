@@ -23,7 +23,7 @@ const PAGE_OF_BLOCK = {
   failover: 'docs/performance.md',
   rebalance: 'docs/performance.md',
   scale: 'docs/performance.md',
-  'scale-model': 'docs/performance.md',
+  capacity: 'docs/performance.md',
   soak: 'docs/performance.md',
 }
 type Block = keyof typeof PAGE_OF_BLOCK

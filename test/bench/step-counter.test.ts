@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { runInNewContext } from 'node:vm'
-import { withSteps } from '../../bench/scaling/scale-model/step-counter.ts'
+import { withSteps } from '../../bench/scaling/scale-check/step-counter.ts'
 
 describe('the step counter of the simulated scaling benchmark', () => {
   const CASES: readonly (readonly [code: string, result: number, steps: number])[] = [

@@ -37,9 +37,10 @@ export interface CpuSample {
 
 export function sampleCpu(read: ReadFile = readOrEmpty): CpuSample {
   const { user, system } = process.cpuUsage()
+  const { idle, active } = performance.eventLoopUtilization()
   return {
-    atMs: performance.now(),
-    loopIdleMs: performance.nodeTiming.idleTime,
+    atMs: idle + active,
+    loopIdleMs: idle,
     processMs: (user + system) / 1000,
     coresIdleMs: coresIdleMs(read),
     quotas: quotasOf(read),

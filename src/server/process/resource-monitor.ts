@@ -15,6 +15,7 @@ export class ResourceMonitor {
   private readonly engine: Pick<Engine, 'reserveBytes'>
   private readonly timer: Timer
   private cpuSample = sampleCpu()
+  private cpuSampledAtMs = performance.now()
   private lastReserveBytes = Infinity
 
   /** @param path any path on the disk to measure */
@@ -57,8 +58,9 @@ export class ResourceMonitor {
   }
 
   private measureCpuLoad(): void {
+    if (performance.now() - this.cpuSampledAtMs < CPU_WINDOW_MS) return
     const before = this.cpuSample
-    if (performance.now() - before.atMs < CPU_WINDOW_MS) return
+    this.cpuSampledAtMs = performance.now()
     this.cpuSample = sampleCpu()
     this.latest = { ...this.latest, cpuLoad: cpuLoadBetween(before, this.cpuSample) }
   }

@@ -47,6 +47,8 @@ export interface ClusterOptions {
   readonly program?: string
   /** Starts the initial members through the `deploy/host/run.sh` of their build. */
   readonly launcher?: boolean
+  /** Additional environment variables for the initial members. */
+  readonly environment?: Readonly<Record<string, string>>
   /** Runs each node in its own network namespace, for partitions. See `namespacesAllowed`. */
   readonly namespaces?: boolean
   /** Returns the loopback port that a node advertises in place of its own. */
@@ -76,6 +78,8 @@ export class ClusterNode {
   runtime = process.execPath
   /** Whether the next start goes through the launcher, which sets heap limit and allocator. */
   launcher = false
+  /** Additional environment variables for the next start. */
+  environment: ClusterOptions['environment']
   private readonly flags: readonly string[]
   private readonly network: Namespaces | undefined
 
@@ -110,13 +114,14 @@ export class ClusterNode {
     const through = this.network?.enter(this.id) ?? []
     if (this.launcher) {
       const script = join(this.program ?? kvdProgram(), '../../../deploy/host/run.sh')
-      const options = { wrapper: through, node: 'sh', environment: { KVD_NODE: this.runtime } }
+      const environment = { KVD_NODE: this.runtime, ...this.environment }
+      const options = { wrapper: through, node: 'sh', environment }
       return new Child(script, ['kvd', ...this.flags, ...extra], options)
     }
     return new Child(this.program ?? kvdProgram(), [...this.flags, ...extra], {
       wrapper: through,
       node: this.runtime,
-      environment: { ...ALLOCATOR, ...LOG_FILES },
+      environment: { ...ALLOCATOR, ...LOG_FILES, ...this.environment },
     })
   }
 
@@ -223,6 +228,7 @@ export class Cluster {
     for (const node of cluster.nodes) {
       node.program = options.program
       node.launcher = options.launcher === true
+      node.environment = options.environment
     }
     try {
       for (const node of cluster.nodes) node.start()

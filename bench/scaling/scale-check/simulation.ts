@@ -4,12 +4,24 @@
  */
 import { ScaleCluster } from '../../../test/cluster/scale/scale-cluster.ts'
 import { ClientFactory } from '../../../test/sim/world.ts'
+import { operationsOf, WORKLOADS, type Workload } from '../../lib/scaling-workloads.ts'
 import { mean } from '../../lib/statistics.ts'
 import { addCores, microsOf, type Work } from './simulated-cores.ts'
-import { operationsOf, WORKLOADS, type Layout, type Result, type Workload } from './workloads.ts'
+
+export interface Layout {
+  readonly nodes: number
+  /** A number of shards has its leaders spread. The default has them gathered. */
+  readonly shards: number | 'default'
+}
+
+export interface Result {
+  readonly nodes: number
+  readonly shards: number
+  readonly figures: Readonly<Record<Workload, Counts>>
+}
 
 /** The work of the busiest node, for one operation of the cluster. */
-export interface Counts extends Work {
+interface Counts extends Work {
   /** What that work takes, in microseconds. */
   readonly micros: number
   /** The share of the time in which that node works. */
@@ -84,5 +96,5 @@ async function count(workload: Workload): Promise<Counts> {
 const figures = {} as Record<Workload, Counts>
 for (const workload of WORKLOADS) figures[workload] = await count(workload)
 rig.assertHealthy()
-const result: Result<Counts> = { layout, shards: cluster.view.shards.size, figures }
+const result: Result = { nodes: layout.nodes, shards: cluster.view.shards.size, figures }
 process.send!(result, () => process.exit())

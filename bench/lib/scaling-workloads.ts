@@ -1,16 +1,7 @@
-/** The clusters and the load, which are the same for every method of `scale-model`. */
-import type { Random } from '../../../src/base/random.ts'
-import { pairPicker } from '../../../src/cli/kvbench/keys.ts'
-import type { RingKvClient } from '../../../src/client/index.ts'
-
-export interface Layout {
-  readonly nodes: number
-  /** A number of shards has its leaders spread. The default has them gathered. */
-  readonly shards: number | 'default'
-}
-
-/** Three nodes with one shard. Every ratio is relative to it. */
-export const BASE: Layout = { nodes: 3, shards: 'default' }
+/** The workloads of `capacity` and `scale-check`. */
+import type { Random } from '../../src/base/random.ts'
+import { pairPicker } from '../../src/cli/kvbench/keys.ts'
+import type { RingKvClient } from '../../src/client/index.ts'
 
 export const WORKLOADS = ['puts', 'random transfers', 'transfers in one tag'] as const
 export type Workload = (typeof WORKLOADS)[number]
@@ -54,12 +45,4 @@ export function operationsOf(
       return transfer(pairOfTag().map((at) => first + at))
     },
   }
-}
-
-/** What a method has found for one cluster. */
-export interface Result<Figures> {
-  readonly layout: Layout
-  /** The number of shards that the cluster had. */
-  readonly shards: number
-  readonly figures: Readonly<Record<Workload, Figures>>
 }
