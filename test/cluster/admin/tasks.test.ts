@@ -1,5 +1,6 @@
 /** Administrative tasks on nodes and shards, and their responses. */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { RingKvError, type ErrorCode } from '../../../src/base/errors.ts'
 import { nodeId, type ShardId } from '../../../src/base/ids.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
@@ -194,6 +195,16 @@ describe('the tasks of a cluster', () => {
       assert.ok(holders().includes(from) !== holders().includes(to))
       if (state === 'done') assert.ok(holders().includes(to))
     }
+  })
+
+  it("undo a drain that the gateway's map does not show yet", async () => {
+    const before = gateway().cluster.view.node(nodeId(4))
+    assert.equal((await ended((await drain(4)).task?.id)).state, 'done')
+    const stale = sinon.stub(gateway().cluster.view, 'node').callThrough()
+    stale.onFirstCall().returns(before)
+    assert.deepEqual(await undrain(4), { task: 0 })
+    stale.restore()
+    assert.equal(intentOf(4), 'member')
   })
 
   it('let a drained node take replicas again, and drain it only once', async () => {

@@ -1,5 +1,6 @@
 /** Watches with initial rows through the SDK, on three nodes. */
 import assert from 'node:assert/strict'
+import { RingKvError } from '../../../src/base/errors.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import type { SyncedWatchEvent, SyncedWatchOptions } from '../../../src/client/index.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
@@ -58,6 +59,21 @@ describe('a watch with initial rows, on a cluster', () => {
     const resumed = watch({ key: 'first', from: taken[1]!.token })
     assert.deepEqual(await namesUpTo(resumed, 'first=w'), ['first=w'])
     await resumed.return()
+  })
+
+  it('repeats its scan at a leader whose clock is behind the snapshot', async () => {
+    const rows = await fill('behind:', 2)
+    const invoke = kv.core.invoke.bind(kv.core)
+    let refused = 0
+    kv.core.invoke = async (invocation, ...rest) => {
+      if (!invocation.request.scan) return invoke(invocation, ...rest)
+      kv.core.invoke = invoke
+      refused++
+      throw new RingKvError('CLOCK_AHEAD', 'the timestamp is ahead')
+    }
+    const events = watch({ prefix: 'behind:' })
+    assert.deepEqual([await namesUpTo(events, 'synced'), refused], [[...rows, 'synced'], 1])
+    await events.return()
   })
 
   it('selects a key, a range, a partition or nothing', async () => {
