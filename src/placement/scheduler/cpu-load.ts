@@ -17,6 +17,8 @@ export interface CpuLoad {
 
 /** A saturated event loop still waits for the disk and for its peers now and then. */
 const BUSY_MAX = 0.85
+/** The same in a quota of less than a core, of which the other threads take about a fifth. */
+const LIMITED_LOOP_MAX = 0.7
 /** A follower of a leader that is saturated with writes is about half as busy as that leader. */
 const SPARE_MIN = 0.3
 /** A follower is below this only if its busy leader serves nearly nothing but reads. */
@@ -29,11 +31,12 @@ export function isShortOfCpu(load: CpuLoad | undefined): boolean {
 
 /**
  * Whether work queues for the node's event loop. Writes in small batches use up a quota at an
- * eighth of their peak rate already, but the loop then still waits for events, and a higher load
- * would only enlarge the batches.
+ * eighth of their peak rate already, but the loop is then idle for half of the time, and a higher
+ * load would only enlarge the batches.
  */
 export function isSaturated(load: CpuLoad | undefined): boolean {
-  return load !== undefined && (load.eventLoop ?? load.busy) >= BUSY_MAX
+  if (load === undefined) return false
+  return (load.eventLoop ?? load.busy) >= (load.quota === undefined ? BUSY_MAX : LIMITED_LOOP_MAX)
 }
 
 /** Whether the node's own work leaves it no room, whatever else runs on its host. */

@@ -202,9 +202,9 @@ describe('a cluster under load', () => {
 
   it('splits under a used-up quota only for reads, or if the event loop is saturated too', () => {
     const shards = [
-      [0.7, 0.35],
-      [0.95, 0.35],
-      [0.7, 0.05],
+      [0.6, 0.35],
+      [0.8, 0.35],
+      [0.6, 0.05],
     ].map(([eventLoop, busy]) => {
       const follower = { busy, spare: 1 - busy }
       const load = { busy: 1, spare: 0, quota: 0.4, eventLoop }
