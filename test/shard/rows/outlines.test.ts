@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import * as fc from 'fast-check'
 import { MalformedBytes } from '../../../src/base/bytes.ts'
-import { timestamp } from '../../../src/base/ids.ts'
-import { encodeOutlineRow, packHead } from '../../../src/shard/rows/outlines.ts'
+import { keyspaceId, timestamp } from '../../../src/base/ids.ts'
+import { companionOf } from '../../../src/model/receipts.ts'
+import { encodeOutlineRow, isOmissible, packHead } from '../../../src/shard/rows/outlines.ts'
 import { decodeHead, encodeHead } from '../../../src/shard/rows/rows.ts'
 import { isOutline, loaded, whole } from '../../../src/versions/outline.ts'
 import { packVersion, simpleValueBytes } from '../../../src/versions/packed-version.ts'
@@ -93,5 +94,16 @@ describe('a head row that is packed for the cache', () => {
     assert.equal(valueBytes, 5000)
     assert.throws(() => whole(packed), /not loaded/)
     assert.throws(() => loaded(packed.value), /not loaded/)
+  })
+})
+
+describe('a value that an entry may omit', () => {
+  it('is never a receipt, however low the threshold is', () => {
+    const rule = { bytes: 4, hasOutlines: true, since: timestamp(0) }
+    const keyspaces = [keyspaceId(1), companionOf(keyspaceId(1))]
+    assert.deepEqual(
+      keyspaces.map((keyspace) => isOmissible(rule, keyspace, 5)),
+      [true, false],
+    )
   })
 })
