@@ -17,8 +17,11 @@ export interface CpuLoad {
 
 /** A saturated event loop still waits for the disk and for its peers now and then. */
 const BUSY_MAX = 0.85
-/** The same in a quota of less than a core, of which the other threads take about a fifth. */
-const LIMITED_LOOP_MAX = 0.7
+/**
+ * The same in a small quota, in which the loop also waits while the node's other threads run. In a
+ * larger one, the loop's CPU time alone could reach this, without any queue.
+ */
+const SMALL_QUOTA = { coresMax: 0.5, busyMax: 0.7 }
 /** A follower of a leader that is saturated with writes is about half as busy as that leader. */
 const SPARE_MIN = 0.3
 /** A follower is below this only if its busy leader serves nearly nothing but reads. */
@@ -36,7 +39,8 @@ export function isShortOfCpu(load: CpuLoad | undefined): boolean {
  */
 export function isSaturated(load: CpuLoad | undefined): boolean {
   if (load === undefined) return false
-  return (load.eventLoop ?? load.busy) >= (load.quota === undefined ? BUSY_MAX : LIMITED_LOOP_MAX)
+  const isQuotaSmall = (load.quota ?? 1) <= SMALL_QUOTA.coresMax
+  return (load.eventLoop ?? load.busy) >= (isQuotaSmall ? SMALL_QUOTA.busyMax : BUSY_MAX)
 }
 
 /** Whether the node's own work leaves it no room, whatever else runs on its host. */

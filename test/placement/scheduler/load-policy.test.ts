@@ -205,14 +205,16 @@ describe('a cluster under load', () => {
       [0.6, 0.35],
       [0.8, 0.35],
       [0.6, 0.05],
-    ].map(([eventLoop, busy]) => {
+      [0.8, 0.35, 0.9],
+      [0.95, 0.35, 0.9],
+    ].map(([eventLoop, busy, quota = 0.4]) => {
       const follower = { busy, spare: 1 - busy }
-      const load = { busy: 1, spare: 0, quota: 0.4, eventLoop }
+      const load = { busy: 1, spare: 0, quota, eventLoop }
       const cluster = loaded(3, (node) => (node === cluster.leaderOf(1) ? load : follower))
       cluster.run(70)
       return cluster.measure().shards
     })
-    assert.deepEqual(shards, [1, 2, 2])
+    assert.deepEqual(shards, [1, 2, 2, 1, 2])
   })
 
   function shardsAfterBursts(bursts: number, seconds: number, gapSeconds: number): number {

@@ -24,7 +24,7 @@ describe('the CPU state of a node', () => {
   })
 
   it('is saturated if it uses up its quota, although its event loop has idle time', () => {
-    assert.equal(pushed([60, { ...FULL, quota: 0.2, eventLoop: 0.8 }]), 'BUSY SATURATED')
+    assert.equal(pushed([60, { ...FULL, quota: 0.2, eventLoop: 0.5 }]), 'BUSY SATURATED')
     assert.equal(pushed([60, { busy: 0.8, spare: 0.2, quota: 0.2, eventLoop: 0.7 }]), 'BUSY')
   })
 
