@@ -1,5 +1,5 @@
 /**
- * Sets V8's optimizing compilers up for a server. With the defaults, a new node needs about a
+ * Sets V8's optimizing compilers up for a server. With the defaults, a new node needs over a
  * minute of load to reach its full speed. See docs/internals/decisions/compiler.md.
  */
 import { setFlagsFromString } from 'node:v8'
