@@ -1,5 +1,5 @@
 /** Clusters of real nodes for benchmarks, and what benchmarks commonly ask of them. */
-import { readdirSync, statSync } from 'node:fs'
+import { readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { RingKvClient } from '../../src/client/index.ts'
 import { severalShardsEach } from '../../src/config/initial-shards.ts'
@@ -10,10 +10,19 @@ import { sum } from './statistics.ts'
 const VALUE = 'x'.repeat(256)
 const FILL_IN_FLIGHT = 256
 
+const temporaryDirectories: string[] = []
+// An interrupted benchmark does not destroy its clusters, whose data can take gigabytes.
+process.on('exit', () => {
+  for (const path of temporaryDirectories)
+    rmSync(path, { recursive: true, force: true, maxRetries: 5 })
+})
+
 /** Starts three nodes that serve metrics, with four shards per node unless `shards` is given. */
-export function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   const shards = severalShardsEach(options.nodes ?? 3)
-  return Cluster.start({ shards, metrics: true, ...options })
+  const cluster = await Cluster.start({ shards, metrics: true, ...options })
+  if (options.directory === undefined) temporaryDirectories.push(cluster.directory)
+  return cluster
 }
 
 /** The process ids of the running nodes. */

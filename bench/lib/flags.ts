@@ -4,8 +4,8 @@ import { EXIT_USAGE } from '../../src/base/exit.ts'
 import { BENCHMARKS, type BenchmarkName } from './list.ts'
 import { machineText } from './report.ts'
 
-/** What a shell reports for a process that SIGTERM has ended. */
-const EXIT_TERMINATED = 143
+/** What a shell reports for a process that a signal has ended. */
+const EXITS_BY_SIGNAL = { SIGINT: 130, SIGTERM: 143 }
 
 type Value = boolean | number | string | number[] | string[]
 type Flags<Values> = { [Name in keyof Values]: readonly [fallback: Values[Name], help: string] }
@@ -25,7 +25,8 @@ export function parseFlags<Values extends object>(
   }
   program.exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE)).parse()
   // Unlike the default action, an exit also ends the nodes that the benchmark has started.
-  process.on('SIGTERM', () => process.exit(EXIT_TERMINATED))
+  for (const [signal, code] of Object.entries(EXITS_BY_SIGNAL))
+    process.on(signal, () => process.exit(code))
   console.log(`${name}: ${machineText()}\n`)
   return program.opts<Values>()
 }

@@ -17,6 +17,10 @@ export interface SlowTime {
 export function slowClocks({ speed, originMs }: SlowTime): void {
   const [monotonicMs, wallMs] = [performance.now.bind(performance), Date.now]
   performance.now = () => monotonicMs() * speed
+  // `eventLoopUtilization` stays real, like the kernel's counters with which a node compares it.
+  Object.defineProperty(performance.nodeTiming, 'idleTime', {
+    get: () => performance.eventLoopUtilization().idle * speed,
+  })
   Date.now = () => Math.floor(originMs + (wallMs() - originMs) * speed)
   globalThis.Date = new Proxy(Date, {
     construct: (real, args, target) =>

@@ -34,7 +34,7 @@ const { only, publish, ...flags } = parseFlags('capacity', {
   nodes: [[4, 6, 12], 'the sizes that are compared with three nodes'],
   only: [[''], `prefixes of workloads: ${ALL.join(', ')}`],
   rounds: [7, 'rounds that count, for each workload'],
-  settleMax: [150, 'slow seconds after which a workload is measured even if it is not steady'],
+  settleMax: [240, 'slow seconds after which a workload is measured even if it is not steady'],
   publish: [false, 'write the results into docs/performance.md'],
 })
 const workloads = ALL.filter((name) => only.some((prefix) => name.startsWith(prefix)))

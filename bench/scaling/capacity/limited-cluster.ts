@@ -19,7 +19,7 @@ import { percentileMs, sum } from '../../lib/statistics.ts'
 
 const FILL = { inFlight: 16, rows: 500 }
 /** Fewer puts would form small batches, and so not reach the peak rate. */
-export const CALLERS_PER_NODE: Readonly<Record<Workload, number>> = {
+const CALLERS_PER_NODE: Readonly<Record<Workload, number>> = {
   'random transfers': 64,
   'transfers in one tag': 64,
   puts: 256,
@@ -113,7 +113,9 @@ export class LimitedCluster {
   }
 
   private read(): typeof this.last {
-    return { atMs: performance.now(), cpuSeconds: pidsOf(this.cluster).map(cpuSeconds) }
+    const pids = pidsOf(this.cluster)
+    if (pids.length < this.nodes) throw new Error(`one of the ${this.nodes} nodes has exited`)
+    return { atMs: performance.now(), cpuSeconds: pids.map(cpuSeconds) }
   }
 }
 

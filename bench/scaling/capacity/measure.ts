@@ -4,7 +4,7 @@ import type { Workload } from '../../lib/scaling-workloads.ts'
 import type { SlowTime } from '../../lib/slow-clocks.ts'
 import { LimitedCluster, type Round } from './limited-cluster.ts'
 import { progressLine, type Measured } from './report.ts'
-import { isSteady, ROUND_SECONDS } from './steady-state.ts'
+import { isSettled, ROUND_SECONDS } from './steady-state.ts'
 
 export interface Plan {
   readonly nodes: readonly number[]
@@ -22,29 +22,26 @@ export async function* measure(plan: Plan, time: SlowTime): AsyncGenerator<Measu
   )
   for (const workload of plan.workloads) {
     await Promise.all(clusters.map((cluster) => cluster.run(workload)))
-    const settling = await roundsUntil(
-      clusters,
-      (rounds) => rounds.length * ROUND_SECONDS >= plan.settleMax || isSteady(rounds),
-    )
-    const counted = await roundsUntil(clusters, (rounds) => rounds.length === plan.rounds)
-    yield clusters.map(({ nodes }, at) => {
-      return { workload, nodes, settling: settling[at]!, rounds: counted[at]! }
-    })
+    yield await runRounds(clusters, workload, plan)
   }
 }
 
-/** Returns the rounds of each cluster, once those of all are enough. */
-async function roundsUntil(
+/** The last rounds count, so a split or a move among them prolongs the run. */
+async function runRounds(
   clusters: readonly LimitedCluster[],
-  areEnough: (rounds: readonly Round[]) => boolean,
-): Promise<Round[][]> {
-  const all = clusters.map((): Round[] => [])
-  do {
+  workload: Workload,
+  plan: Plan,
+): Promise<Measured[]> {
+  const taken = clusters.map((): Round[] => [])
+  for (let count = 1; ; count++) {
     await pause(ROUND_SECONDS * 1000)
-    const taken = await Promise.all(clusters.map((cluster) => cluster.take()))
-    for (const [at, round] of taken.entries()) {
-      console.error(progressLine(all[at]!.push(round) * ROUND_SECONDS, round))
-    }
-  } while (!all.every(areEnough))
-  return all
+    const latest = await Promise.all(clusters.map((cluster) => cluster.take()))
+    const all = latest.map((round, at): Measured => {
+      console.error(progressLine(count * ROUND_SECONDS, round))
+      taken[at]!.push(round)
+      const [settling, rounds] = [taken[at]!.slice(0, -plan.rounds), taken[at]!.slice(-plan.rounds)]
+      return { workload, nodes: clusters[at]!.nodes, settling, rounds }
+    })
+    if (all.every(isSettled) || (count - plan.rounds) * ROUND_SECONDS >= plan.settleMax) return all
+  }
 }

@@ -4,15 +4,12 @@ import { shown, shownSpread, table } from '../../lib/report.ts'
 import type { Workload } from '../../lib/scaling-workloads.ts'
 import { mean, median, ratios } from '../../lib/statistics.ts'
 import type { Round } from './limited-cluster.ts'
-import { isSteady, ROUND_SECONDS, warmAfterSeconds } from './steady-state.ts'
+import { isSettled, ROUND_SECONDS, warmAfterSeconds, type Periods } from './steady-state.ts'
 
 /** One cluster under one workload. */
-export interface Measured {
+export interface Measured extends Periods {
   readonly workload: Workload
   readonly nodes: number
-  /** The rounds before those that count. */
-  readonly settling: readonly Round[]
-  readonly rounds: readonly Round[]
 }
 
 /** The rate of each round, relative to that of the base. */
@@ -53,13 +50,20 @@ export function ratesTable(all: readonly Measured[]): string {
 /** Names the workload, and says how long the clusters ran before the rounds that count. */
 export function warmUpText(all: readonly Measured[]): string {
   const { workload, settling } = all[0]!
-  const warm = all.map((measured) => warmAfterSeconds(measured.settling) ?? 'more')
-  const changing = all.filter((measured) => !isSteady(measured.settling)).map(({ nodes }) => nodes)
+  const warm = all.map((measured) => warmAfterSeconds(measured.settling) ?? Infinity)
+  const seconds = settling.length * ROUND_SECONDS
+  const changing = all.filter((measured) => !isSettled(measured)).map(({ nodes }) => `${nodes}`)
   return [
-    `**${workload[0]!.toUpperCase()}${workload.slice(1)}**, after ${settling.length * ROUND_SECONDS} s.`,
-    `The CPU time of an operation stopped falling after ${new Intl.ListFormat('en').format(warm.map(String))} s.`,
-    ...changing.map((nodes) => `The cluster of ${nodes} nodes was not yet steady.`),
-  ].join(' ')
+    `**${workload[0]!.toUpperCase()}${workload.slice(1)}**, after ${seconds} s.`,
+    warm.includes(Infinity)
+      ? 'The CPU time of an operation was still falling.'
+      : `The CPU time of an operation had stopped falling after ${Math.max(...warm)} s.`,
+    changing.length > 0
+      ? `Not yet steady: ${new Intl.ListFormat('en').format(changing)} nodes.`
+      : '',
+  ]
+    .join(' ')
+    .trim()
 }
 
 export function chartOf(byWorkload: readonly (readonly Measured[])[]): Chart {
