@@ -76,13 +76,17 @@ describe('a watch that starts while two of five nodes are down', () => {
       written.push(value)
     }
     for (const [, key] of alive) await write(key, `${key} during`)
-    // Write as early as possible, before the watch has found the new leaders.
+    // The writes reach the new leaders before the watch does.
+    cluster.network.tap = ({ request }) => (request?.read === undefined ? 'pass' : 'hold')
     const waiting = stuck.map(async ([, key]) => {
       await cluster.client(1).put(key, `${key} first`)
       written.push(`${key} first`)
     })
     await bothBack()
     await cluster.waitFor(Promise.all(waiting))
+    assert.ok(cluster.network.heldPackets.length > 0)
+    cluster.network.tap = () => 'pass'
+    cluster.network.release()
     for (const [, key] of [...alive, ...stuck]) await write(key, `${key} after`)
     await cluster.time.until(() => written.every((value) => watch.values.includes(value)), 'all')
     assert.ok(!watch.values.includes('before'))
