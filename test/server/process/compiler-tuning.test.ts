@@ -21,6 +21,10 @@ describe("the tuning of V8's compilers", () => {
     })
   }
 
+  it('optimizes a function after fewer calls', () => {
+    assert.deepEqual(isOptimizedAfter('serve(10_000)'), [false, true])
+  })
+
   it('keeps optimized code whose objects are all dead at a collection', () => {
     const script = 'serve(100_000); for (let count = 0; count < 10; count++) gc()'
     assert.deepEqual(isOptimizedAfter(script), [false, true])
