@@ -39,7 +39,7 @@ export const FOLDERS = {
   scaling: {
     question: 'What do more nodes and shards gain, and what do they cost?',
     benchmarks: {
-      capacity: [90, 'rates of puts and transfers on 3, 4, 6 and 12 nodes with equal CPU time'],
+      capacity: [160, 'rates of puts and transfers on 3, 4, 6 and 12 nodes with equal CPU time'],
       participants: [
         2,
         'memory and elections during a transaction on 1,024 shards, also if its gateway dies',
