@@ -94,7 +94,7 @@ function periodsTable({ periods = [] }: Summary): string {
 try {
   await kvctl(cluster, 'config set balance=0 loadSplitReplicas=0')
   // Writes the keys, and lets V8 optimize the code of the nodes.
-  await kvbench('--duration 5s')
+  await kvbench('--duration 30s')
   limit(pidsOf(cluster))
   const peakBefore = await peakRate()
   const rate = Math.round(peakBefore * load)
