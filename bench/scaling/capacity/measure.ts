@@ -1,4 +1,5 @@
 /** Runs the clusters side by side, through one workload after another. */
+import type { EventLoopUtilization } from 'node:perf_hooks'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Workload } from '../../lib/scaling-workloads.ts'
 import type { SlowTime } from '../../lib/slow-clocks.ts'
@@ -13,6 +14,9 @@ export interface Plan {
   /** The seconds after which a workload is measured even if a cluster is not steady. */
   readonly settleMax: number
 }
+
+/** A client whose event loop is busier would set the rates, in proportion to the callers. */
+const CLIENT_BUSY_MAX = 0.8
 
 /** Yields the results of each workload, in the order of `plan.nodes`. */
 export async function* measure(plan: Plan, time: SlowTime): AsyncGenerator<Measured[]> {
@@ -33,7 +37,9 @@ async function runRounds(
   plan: Plan,
 ): Promise<Measured[]> {
   const taken = clusters.map((): Round[] => [])
+  const starts: EventLoopUtilization[] = []
   for (let count = 1; ; count++) {
+    starts.push(performance.eventLoopUtilization())
     await pause(ROUND_SECONDS * 1000)
     const latest = await Promise.all(clusters.map((cluster) => cluster.take()))
     const all = latest.map((round, at): Measured => {
@@ -42,6 +48,9 @@ async function runRounds(
       const [settling, rounds] = [taken[at]!.slice(0, -plan.rounds), taken[at]!.slice(-plan.rounds)]
       return { workload, nodes: clusters[at]!.nodes, settling, rounds }
     })
-    if (all.every(isSettled) || (count - plan.rounds) * ROUND_SECONDS >= plan.settleMax) return all
+    if (!all.every(isSettled) && (count - plan.rounds) * ROUND_SECONDS < plan.settleMax) continue
+    const { utilization } = performance.eventLoopUtilization(starts.at(-plan.rounds))
+    if (utilization <= CLIENT_BUSY_MAX) return all
+    throw new Error(`the client was the limit of ${workload}; stop other work on the machine`)
   }
 }
