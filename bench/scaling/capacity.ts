@@ -34,7 +34,7 @@ const { only, publish, ...flags } = parseFlags('capacity', {
   nodes: [[4, 6, 12], 'the sizes that are compared with three nodes'],
   only: [[''], `prefixes of workloads: ${ALL.join(', ')}`],
   rounds: [7, 'rounds that count, for each workload'],
-  settleMax: [240, 'slow seconds after which a workload is measured even if it is not steady'],
+  settleMax: [240, 'seconds of the slowed clocks after which rounds count, steady or not'],
   publish: [false, 'write the results into docs/performance.md'],
 })
 const workloads = ALL.filter((name) => only.some((prefix) => name.startsWith(prefix)))
@@ -44,8 +44,12 @@ if (![...flags.nodes, flags.rounds].every(Number.isInteger))
 
 // Each node's cgroup adds a handler that removes it at exit.
 process.setMaxListeners(0)
-const nodes = [3, ...flags.nodes]
+const nodes = [...new Set([3, ...flags.nodes])]
 const time = { speed: nodeShare(nodes.reduce((a, b) => a + b)), originMs: Date.now() }
+console.error(
+  `clusters of ${nodes.join(', ')} nodes, with ${shown(time.speed)} cores for each node;`,
+  `one second below lasts ${shown(1 / time.speed)} real seconds`,
+)
 slowClocks(time)
 // These load the SDK, which must find the slow clocks.
 const { measure } = await import('./capacity/measure.ts')
